@@ -1,6 +1,6 @@
 import { errorText, KeelsonError } from '../base/index.ts'
 import { ClientError, type ClientErrorCode } from '../client/index.ts'
-import { MoveError } from '../run/move/protocol.ts'
+import { MoveError } from '../store/move/protocol.ts'
 
 /** Node's own message, to which no caller has added advice. */
 const UNREACHABLE = /^connect E(CONNREFUSED|HOSTUNREACH|NETUNREACH|TIMEDOUT) \S+$/

@@ -7,7 +7,7 @@ import { statusCommand } from './commands/status.ts'
 import { clusterCommand } from './commands/cluster.ts'
 import { consoleCommand } from './commands/console.ts'
 import { debugCommand } from './commands/debug.ts'
-import { CTL_COMMANDS } from './ctl-commands.ts'
+import { CTL_COMMANDS } from '../store/ctl/ctl-commands.ts'
 import { doctorCommand } from './commands/doctor.ts'
 import { downCommand } from './commands/down.ts'
 import { envtestCommand } from './commands/envtest.ts'
@@ -48,7 +48,7 @@ async function commandAfterStoreFlags(
   args: readonly string[],
 ): Promise<string | undefined> {
   if (!/^--(endpoints|user|cacert|cert|key)(=|$)/.test(args[0] ?? '')) return undefined
-  const word = (await import('./ctl/load-program.ts')).firstWord(args)
+  const word = (await import('../store/ctl/load-program.ts')).firstWord(args)
   const isKnown = program.commands.some((one) => [one.name(), ...one.aliases()].includes(word))
   return word === '' || isKnown ? undefined : word
 }

@@ -7,7 +7,7 @@ import { replaceWithBackup, replaceWithPeer } from '../admin/life/replace-store.
 import type { StoreReplacementResult } from '../admin/life/replace-store.ts'
 import { configOf, UNIT_FILE } from '../run/layout/unit.ts'
 import { reinstall } from '../admin/life/upgrade.ts'
-import type { RestorePointChoice } from '../run/settings/backups.ts'
+import type { RestorePointChoice } from '../store/settings/backups.ts'
 import { INIT_SETTINGS } from '../run/settings/machine.ts'
 import { readSettings, type GivenSettingTexts } from '../base/settings/setting.ts'
 import { show, type OutputFormatFlag, type CliOutputFormat } from './printer.ts'

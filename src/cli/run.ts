@@ -1,9 +1,9 @@
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { PATIENT_DIALING } from '../base/index.ts'
 import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
-import { BACKUP_JOB_COMMAND, CHANGES_JOB_COMMAND } from '../run/backups/jobs.ts'
-import { isCtlCommand } from './ctl-commands.ts'
-import { hasKeyForm, namesKeys } from './key-forms.ts'
+import { BACKUP_JOB_COMMAND, CHANGES_JOB_COMMAND } from '../store/backup/jobs/jobs.ts'
+import { isCtlCommand } from '../store/ctl/ctl-commands.ts'
+import { hasKeyForm, namesKeys } from '../store/ctl/key-forms.ts'
 import { OVERVIEW } from './overview.ts'
 import { CONSOLE_COMMAND } from '../run/console/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
@@ -20,10 +20,10 @@ const CHILDREN = new Map<string, () => Promise<number>>([
     async () => (await import('../run/control-plane/child.ts')).runControlPlaneChild(),
   ],
   [CONSOLE_COMMAND, async () => (await import('../run/console/child.ts')).runConsoleChild()],
-  [BACKUP_JOB_COMMAND, async () => (await import('../run/backups/job-child.ts')).runJobChild()],
+  [BACKUP_JOB_COMMAND, async () => (await import('../store/backup/jobs/job-child.ts')).runJobChild()],
   [
     CHANGES_JOB_COMMAND,
-    async () => (await import('../run/backups/changes-child.ts')).runChangesChild(),
+    async () => (await import('../store/backup/jobs/changes-child.ts')).runChangesChild(),
   ],
   [NODE_COMMAND, async () => (await import('../run/machine/joined-node.ts')).runNodeChild()],
   [
@@ -36,7 +36,7 @@ const CHILDREN = new Map<string, () => Promise<number>>([
   ],
   [
     TEST_CLUSTER_COMMAND,
-    async () => (await import('../run/local-cluster/test-cluster-child.ts')).runTestClusterChild(),
+    async () => (await import('../testing/process/test-cluster-child.ts')).runTestClusterChild(),
   ],
 ])
 
@@ -102,7 +102,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
 /** Runs the worker thread of `keelson/embed`. It starts here, so that it is part of the bundle. */
 export async function runMemberThread(): Promise<never> {
   setDefaultAutoSelectFamilyAttemptTimeout(PATIENT_DIALING.autoSelectFamilyAttemptTimeout)
-  return (await import('../embed/thread/index.ts')).runEmbeddedMember()
+  return (await import('../store/embed/thread/index.ts')).runEmbeddedMember()
 }
 
 /** Whether `args` are a ctl command, whose flags may come first: `--endpoints=URL get KEY`. */

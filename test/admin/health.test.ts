@@ -1,7 +1,7 @@
 // The verdicts of `keelson status`. test/e2e/cli/own-cluster and test/e2e/machines have real
 // clusters.
 import { test } from 'tap'
-import { backupName } from '../../src/backup/archive/catalog.ts'
+import { backupName } from '../../src/store/backup/archive/catalog.ts'
 import { protectionsOf } from '../../src/kube/api/backups/protection.ts'
 import { affinityTo, LOCAL_DRIVER, VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
 import { judgeClaims, judgeProofs } from '../../src/admin/health/protection-health.ts'
@@ -14,7 +14,7 @@ import {
   judgeSurvival,
 } from '../../src/admin/health/judgements.ts'
 import { judgeServers } from '../../src/admin/health/members.ts'
-import { judgeMembers, judgeQuorum } from '../../src/kube/health/quorum.ts'
+import { judgeMembers, judgeQuorum } from '../../src/store/health/quorum.ts'
 import { survivalOf } from '../../src/insight/plan/survival/judge.ts'
 
 const HOUR = 3_600_000

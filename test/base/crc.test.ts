@@ -1,7 +1,7 @@
 import { test } from 'tap'
 import { createFold } from '../../src/base/crc-fold.ts'
 import { crc32c } from '../../src/base/index.ts'
-import { noise } from '../member/disk/fixture.ts'
+import { noise } from '../store/member/disk/fixture.ts'
 
 /** The definition, one bit at a time. */
 function bitwise(bytes: Uint8Array, before: number): number {

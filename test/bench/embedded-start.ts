@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { SkippedError, type Case } from './case.ts'
 
-const EMBED = new URL('../../src/embed/index.js', import.meta.url).href
+const EMBED = new URL('../../src/store/embed/index.js', import.meta.url).href
 
 /** Prints the milliseconds from the import to the first acknowledged write. */
 const PROGRAM = `

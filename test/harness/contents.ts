@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { listBackups, openPlace } from '../../src/backup/archive/index.ts'
+import { listBackups, openPlace } from '../../src/store/backup/archive/index.ts'
 import { findProgram, runProgram } from '../../src/os/index.ts'
 import { writeLocalImage, type HostBuiltTestImage } from '../../src/verify/workloads/local-image.ts'
 import { startUp } from './up.ts'

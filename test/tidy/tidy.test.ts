@@ -32,7 +32,7 @@ const LAYERS = [
 ]
 
 /** Folders without clock, randomness, I/O or promises. */
-const PURE = ['src/raft/core/', 'src/state/', 'src/backup/bolt/']
+const PURE = ['src/store/raft/core/', 'src/store/state/', 'src/store/snapshot/bolt/']
 const MESSAGE_TYPES = 'src/proto/generated/messages.ts'
 
 test('each top-level folder of src/ imports only from lower layers', (t) => {
@@ -65,9 +65,9 @@ for (const layer of ['run', 'admin']) {
 }
 
 test('the files and folders of member/ import in the order of its index.ts', (t) => {
-  const index = readFileSync('src/member/index.ts', 'utf8')
+  const index = readFileSync('src/store/member/index.ts', 'utf8')
   const order = [...index.matchAll(/^ \* - ([\w.-]+)\/?:/gm)].map(([, name]) => name)
-  const isPart = (file: string) => layerOf(file) === 'member' && file !== 'src/member/index.ts'
+  const isPart = (file: string) => layerOf(file) === 'member' && file !== 'src/store/member/index.ts'
   const partOf = (file: string) => file.split('/')[2]
   t.strictSame(order.toSorted(), [...new Set(sources.filter(isPart).map(partOf))].toSorted())
   const upward = edges()

@@ -1,16 +1,16 @@
 // `keelson backup`: saves the store, the keys and the volumes now, as the schedule does.
 import { existsSync } from 'node:fs'
-import { addBackup, backupName, listBackups } from '../../backup/archive/index.ts'
+import { addBackup, backupName, listBackups } from '../../store/backup/archive/index.ts'
 import {
   openPlace,
   type BackupLocationConfig,
   type StoreMoment,
   type BackupStorage,
-} from '../../backup/archive/index.ts'
+} from '../../store/backup/archive/index.ts'
 import { errorText, sleep, UsageError } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { realClock } from '../../os/index.ts'
-import { checkAccess, locationOf } from '../../run/backups/backup-plan.ts'
+import { checkAccess, locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import { bytesOf, originNow } from './over-client.ts'
 import { localVolumes, type VolumeJobReport } from '../../run/backups/volumes/cluster.ts'
 import { readProtections } from '../../run/backups/volumes/protections.ts'

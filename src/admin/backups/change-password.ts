@@ -4,14 +4,14 @@ import {
   decryptSnapshot,
   encryptSnapshot,
   fitsPassword,
-} from '../../backup/archive/index.ts'
+} from '../../store/backup/archive/index.ts'
 import {
   encrypt,
   isEncrypted,
   listEncryptable,
   NEW_PASSWORD_SUFFIX,
   overwrite,
-} from '../../backup/archive/index.ts'
+} from '../../store/backup/archive/index.ts'
 import {
   readBackError,
   readIfPresent,
@@ -19,7 +19,7 @@ import {
   readStart,
   tryDecrypt,
   type BackupStorage,
-} from '../../backup/archive/index.ts'
+} from '../../store/backup/archive/index.ts'
 import { errorText, isTextPassword, never, passwordText, UsageError } from '../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../kube/addons/local-volumes/backups/orders.ts'
 import {
@@ -30,12 +30,12 @@ import {
 } from '../../kube/addons/local-volumes/backups/restic.ts'
 import { ifExists } from '../../os/index.ts'
 import { listIds } from '../../run/backups/repository/files.ts'
-import { changeLedger } from '../../run/backups/repository/ledger-file.ts'
-import { isSnapshot, planPasswordChange } from '../../run/backups/repository/password-rules.ts'
+import { changeLedger } from '../../store/backup/verify/ledger-file.ts'
+import { isSnapshot, planPasswordChange } from '../../store/backup/jobs/password-rules.ts'
 import type {
   PasswordChangeState,
   PasswordChangeStep,
-} from '../../run/backups/repository/password-rules.ts'
+} from '../../store/backup/jobs/password-rules.ts'
 import { folderIn, placeOf } from '../../run/backups/repository/repository-files.ts'
 import { repositoryAt, repositoryForNodes } from '../../run/backups/repository/repository.ts'
 import { withDerivedPassword } from '../../run/backups/repository/repository.ts'

@@ -1,12 +1,12 @@
 // What a command needs to take a backup through a member's client port.
-import type { BackupOwner, StoreMoment } from '../../backup/archive/index.ts'
+import type { BackupOwner, StoreMoment } from '../../store/backup/archive/index.ts'
 import type { Client, MemberStatus } from '../../client/index.ts'
 import { realClock } from '../../os/index.ts'
 import { method } from '../../proto/index.ts'
-import type { HistoryHash } from '../../state/mvcc/index.ts'
+import type { HistoryHash } from '../../store/state/mvcc/index.ts'
 import { storeAccess, withStore } from '../target/clients.ts'
 import type { LocalKeelsonInstallation } from '../target/own-cluster.ts'
-import { askOwner } from './ask-owner.ts'
+import { askOwner } from '../../store/backup/history/ask-owner.ts'
 
 /** The origin of a backup that begins now, on the member with this status. */
 export async function originNow(store: Client, { revision }: MemberStatus): Promise<StoreMoment> {

@@ -1,13 +1,13 @@
 // `--from-backup` of `keelson history` and `keelson rewind`.
 import { readFile } from 'node:fs/promises'
-import { openNewest } from '../../backup/changes/index.ts'
+import { openNewest } from '../../store/backup/changes/index.ts'
 import { readYaml } from '../../base/yaml/index.ts'
 import { BackupHistorySource } from '../../insight/rewind/backup/index.ts'
 import type { ObjectName } from '../../kube/api/objects/resource.ts'
 import { readEncryptionRules } from '../../kube/apiserver/storage/encryption/configuration.ts'
 import type { EncryptionRule } from '../../kube/apiserver/storage/encryption/encryption.ts'
 import { ConfigSectionReader } from '../../kube/client/config-section.ts'
-import { locationOf } from '../../run/backups/backup-plan.ts'
+import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
 
 /** How to reach and to decrypt a backup. */
 export interface BackupReadFlags {

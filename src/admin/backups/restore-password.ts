@@ -1,9 +1,9 @@
 // A restore of a cluster comes to its volumes last, so it tries their password before it begins.
-import { splitLocation } from '../../backup/archive/index.ts'
+import { splitLocation } from '../../store/backup/archive/index.ts'
 import { refusesPassword } from '../../run/backups/repository/password-check.ts'
 import { repositoryAt } from '../../run/backups/repository/repository.ts'
 import { restoreLocation } from '../../run/backups/restore.ts'
-import type { BackupSettings } from '../../run/settings/backups.ts'
+import type { BackupSettings } from '../../store/settings/backups.ts'
 
 /** Rejects if the place of `restore` has volumes that the password does not open. */
 export async function checkVolumesPassword(

@@ -6,16 +6,16 @@ import {
   ownerText,
   owns,
   predatesWrites,
-} from '../../backup/archive/index.ts'
-import { hasChain } from '../../backup/changes/index.ts'
+} from '../../store/backup/archive/index.ts'
+import { hasChain } from '../../store/backup/changes/index.ts'
 import { durationText, errorText } from '../../base/index.ts'
 import { ifExists, realClock } from '../../os/index.ts'
-import { askOwner } from './ask-owner.ts'
+import { askOwner } from '../../store/backup/history/ask-owner.ts'
 import { connectorOf, findRunningStore, type StoreConnector } from './over-client.ts'
 import type { BackupLocationAccess } from '../../run/backups/repository/files.ts'
 import { placeProofOf, publishPlaceProof } from '../../run/backups/verify/publish.ts'
-import { verifyPlace, type VerifyRoundReport } from '../../run/backups/verify/round.ts'
-import { defaultScratch } from '../../run/backups/repository/scratch.ts'
+import { verifyPlace, type VerifyRoundReport } from '../../store/backup/verify/round.ts'
+import { defaultScratch } from '../../store/backup/verify/scratch.ts'
 import { markVolumes } from '../../run/backups/volumes/marks.ts'
 import { repositoryAt } from '../../run/backups/repository/repository.ts'
 import { chooseTarget, type BackupCommandOptions, type BackupProgressReporter } from './backup.ts'

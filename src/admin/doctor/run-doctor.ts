@@ -37,9 +37,9 @@ import { gatherKernel, judgeKernel, judgeResolver } from '../../run/host-checks/
 import { gatherTrials, judgeTrials } from '../../run/host-checks/trials.ts'
 import { checkWithoutRoot } from '../../run/host-checks/rootless.ts'
 import { checkForRealNodes, NOT_LINUX } from '../../run/host-checks/up-checks.ts'
-import { judgeCertificates } from '../health/certificates.ts'
-import { readMetrics } from '../../run/read-metrics.ts'
-import { checkStore, type EtcdClusterHealth } from '../../kube/health/store.ts'
+import { judgeCertificates } from '../../store/health/certificates.ts'
+import { readMetrics } from '../../store/health/read-metrics.ts'
+import { checkStore, type EtcdClusterHealth } from '../../store/health/store.ts'
 
 /** What was checked, and what was found. */
 export interface DoctorReport {

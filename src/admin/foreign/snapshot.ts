@@ -1,5 +1,5 @@
 // Makes a backup of Keelson from a snapshot of the etcd of k3s or kubeadm.
-import { liveKeysIn, saveLiveKeys } from '../../backup/index.ts'
+import { liveKeysIn, saveLiveKeys } from '../../store/snapshot/index.ts'
 import { counted, UsageError } from '../../base/index.ts'
 import { keyOf } from '../../kube/api/objects/resource.ts'
 import { realClock } from '../../os/index.ts'

@@ -1,6 +1,6 @@
 // The objects in the keys of a store, and the keys after a conversion. Pure.
 import { randomUUID } from 'node:crypto'
-import type { StoreKeyValuesAtRevision } from '../../backup/index.ts'
+import type { StoreKeyValuesAtRevision } from '../../store/snapshot/index.ts'
 import { bytesToText, errorText, textToBytes } from '../../base/index.ts'
 import { KeyValue } from '../../client/index.ts'
 import { canonicalObject } from '../../kube/api/canonical.ts'

@@ -1,7 +1,7 @@
 // Whether this member's password file opens the backups of its schedule.
 import { errorText } from '../../base/index.ts'
 import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
-import { locationOf } from '../../run/backups/backup-plan.ts'
+import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import { checkPassword } from '../../run/backups/repository/password-check.ts'
 import { repositoryAt } from '../../run/backups/repository/repository.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'

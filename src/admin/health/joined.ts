@@ -18,7 +18,7 @@ import { FILES, readCa, readMemberRecord, readPair } from '../../run/layout/mach
 import { PORTS, urlOf, type MachineMemberRecord } from '../../run/layout/machine.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
-import type { CertificateValidity } from './certificates.ts'
+import type { CertificateValidity } from '../../store/health/certificates.ts'
 
 const CONNECT_MS = 3000
 /** The API server first waits for the port, and then shakes hands inside the tunnel. */

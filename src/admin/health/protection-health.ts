@@ -1,5 +1,5 @@
 // What `keelson status` says about the claims' backups, and about their proofs. Pure.
-import { originOf, predatesWrites } from '../../backup/archive/index.ts'
+import { originOf, predatesWrites } from '../../store/backup/archive/index.ts'
 import {
   NEEDS_NO_BACKUP,
   PROOF_AGE_MS_MAX,

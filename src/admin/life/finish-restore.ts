@@ -2,7 +2,7 @@
 // has made the member, so that the same command goes on instead of being refused.
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { splitLocation } from '../../backup/archive/index.ts'
+import { splitLocation } from '../../store/backup/archive/index.ts'
 import { errorText } from '../../base/index.ts'
 import type { Node } from '../../kube/api/generated/core.ts'
 import { hostAddresses, syncFolder } from '../../os/index.ts'

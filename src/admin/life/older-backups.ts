@@ -1,11 +1,11 @@
-import { describeOlderBackups, openPlace } from '../../backup/archive/index.ts'
+import { describeOlderBackups, openPlace } from '../../store/backup/archive/index.ts'
 import { UsageError } from '../../base/index.ts'
 import { sha1 } from '../../os/index.ts'
-import { locationOf } from '../../run/backups/backup-plan.ts'
+import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import type { MachineWithMember } from '../../run/layout/machine.ts'
 import { memberBackupSettings, memberSetup } from '../../run/machine/member-flags.ts'
-import { memberOptions } from '../../run/member-options/member-options.ts'
-import { newCluster, parseInitialCluster } from '../../state/membership/index.ts'
+import { memberOptions } from '../../store/settings/member/member-options.ts'
+import { newCluster, parseInitialCluster } from '../../store/state/membership/index.ts'
 
 const LOOK_MS = 5000
 

@@ -1,7 +1,7 @@
 // What `keelson recover` does besides, if its directory is that of a machine.
 import { hostOfUrl } from '../../base/index.ts'
 import { reach } from '../health/joined.ts'
-import { continueAlone, ownerOf, type RecoveryCandidateDir } from '../../run/member/recover.ts'
+import { continueAlone, ownerOf, type RecoveryCandidateDir } from '../../store/process/recover.ts'
 import { readMemberRecord, writeMemberRecord } from '../../run/layout/machine-dir.ts'
 import { PORTS } from '../../run/layout/machine.ts'
 import { cloneCause } from '../../run/machine/clones/stand-back.ts'

@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { makeFolder } from '../../os/index.ts'
-import type { BackupContentsSummary } from '../../run/backups/jobs.ts'
+import type { BackupContentsSummary } from '../../store/backup/jobs/jobs.ts'
 import {
   ENCRYPTION_FILE,
   NEW_KEYS,

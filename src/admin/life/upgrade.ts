@@ -1,6 +1,6 @@
 // `keelson upgrade`: restarts this machine's service with the program that runs the command.
 import { join } from 'node:path'
-import { openPlace, takeBackup } from '../../backup/archive/index.ts'
+import { openPlace, takeBackup } from '../../store/backup/archive/index.ts'
 import { errorText, sleep } from '../../base/index.ts'
 import type { Client, MemberStatus } from '../../client/index.ts'
 import { makeFolder, realClock, textOrEmpty } from '../../os/index.ts'

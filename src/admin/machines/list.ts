@@ -10,9 +10,9 @@ import { MEMBER_LABEL } from '../../kube/api/objects/credentials/machines.ts'
 import type { MachineCommandTarget } from '../target/machine.ts'
 import { openAccess } from '../access/tokens.ts'
 import { findingText } from '../../kube/health/finding.ts'
-import { judgeQuorum } from '../../kube/health/quorum.ts'
+import { judgeQuorum } from '../../store/health/quorum.ts'
 import { readVoters } from '../../run/machine/voter/index.ts'
-import { addressOf, askMember, hasQuorum, nameOf } from '../../kube/health/members.ts'
+import { addressOf, askMember, hasQuorum, nameOf } from '../../store/health/members.ts'
 
 /** One row of the list. */
 export interface MachineListRow {

@@ -22,7 +22,7 @@ import { MEMBER_LABEL } from '../../kube/api/objects/credentials/machines.ts'
 import { forgetVoter } from '../../run/machine/voter/index.ts'
 import { drain } from './drain.ts'
 import { conflictOf, lossesOf } from './losses.ts'
-import { askMember, nameOf } from '../../kube/health/members.ts'
+import { askMember, nameOf } from '../../store/health/members.ts'
 import { failOver, moveAway, otherLosses, volumeFates, type VolumeRescueOutcome } from './rescue.ts'
 
 const DRAIN_MS = 300_000

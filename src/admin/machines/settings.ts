@@ -1,5 +1,5 @@
 // `keelson settings`: shows and changes what all machines of a cluster follow.
-import { isS3Url } from '../../backup/archive/index.ts'
+import { isS3Url } from '../../store/backup/archive/index.ts'
 import { errorText, sleep, UsageError } from '../../base/index.ts'
 import { ConfigMap, Node } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
@@ -9,7 +9,7 @@ import { splitKubeletVersion } from '../../kube/api/version.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { membersWithoutPodSecurity } from '../../kube/health/access.ts'
 import { realClock } from '../../os/index.ts'
-import { locationOf } from '../../run/backups/backup-plan.ts'
+import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import { askServer } from '../../run/backups/service-check.ts'
 import { CLUSTER_SETTINGS, MEMBER_MACHINE_SETTINGS } from '../../run/settings/machine.ts'
 import {

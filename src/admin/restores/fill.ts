@@ -1,5 +1,5 @@
 // Has an agent build the files of a point on its disk, where no pod uses them yet.
-import { ArchiveError } from '../../backup/archive/index.ts'
+import { ArchiveError } from '../../store/backup/archive/index.ts'
 import { bytesText, errorText, sleep } from '../../base/index.ts'
 import type {
   ResticRepositoryAccess,

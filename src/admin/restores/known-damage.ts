@@ -6,7 +6,7 @@ import {
   type ResticVolumeSnapshot,
 } from '../../kube/addons/local-volumes/backups/restic.ts'
 import { partsOf } from '../../run/backups/repository/files.ts'
-import { readLedger } from '../../run/backups/repository/ledger-file.ts'
+import { readLedger } from '../../store/backup/verify/ledger-file.ts'
 import { placeOf } from '../../run/backups/repository/repository-files.ts'
 
 const WARNINGS_MAX = 3

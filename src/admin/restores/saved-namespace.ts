@@ -1,6 +1,6 @@
 // Finds the backup from which a namespace comes back, and reads what it had then.
-import { listBackups, openPlace, originOf } from '../../backup/archive/index.ts'
-import { refuseUnrelated } from '../../backup/changes/index.ts'
+import { listBackups, openPlace, originOf } from '../../store/backup/archive/index.ts'
+import { refuseUnrelated } from '../../store/backup/changes/index.ts'
 import { UsageError } from '../../base/index.ts'
 import type { ResticVolumeSnapshot } from '../../kube/addons/local-volumes/backups/restic.ts'
 import { Namespace, PersistentVolumeClaim, Pod } from '../../kube/api/generated/core.ts'

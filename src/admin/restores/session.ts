@@ -1,7 +1,7 @@
 // What the commands for points and restores work with, from their flags.
 import { randomUUID } from 'node:crypto'
-import { familiesAmong, listBackups, openPlace, originOf } from '../../backup/archive/index.ts'
-import { owns, strangersTo, type BackupLocationConfig } from '../../backup/archive/index.ts'
+import { familiesAmong, listBackups, openPlace, originOf } from '../../store/backup/archive/index.ts'
+import { owns, strangersTo, type BackupLocationConfig } from '../../store/backup/archive/index.ts'
 import { errorText, printable, UsageError } from '../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../kube/addons/local-volumes/backups/orders.ts'
 import type { ResticVolumeSnapshot } from '../../kube/addons/local-volumes/backups/restic.ts'
@@ -20,7 +20,7 @@ import {
 import { backupSettingsOf, encryptionFileOf } from '../target/backup-settings.ts'
 import { chooseTarget } from '../backups/backup.ts'
 import { connectorOf } from '../backups/over-client.ts'
-import { askOwner } from '../backups/ask-owner.ts'
+import { askOwner } from '../../store/backup/history/ask-owner.ts'
 import { findOwnCluster } from '../target/index.ts'
 import type { LocalKeelsonInstallation } from '../target/own-cluster.ts'
 import { RestorePointAgentClient } from './agents.ts'

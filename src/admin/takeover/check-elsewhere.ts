@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AdoptionError } from '../../backup/index.ts'
+import { AdoptionError } from '../../store/snapshot/index.ts'
 import { readObjects } from '../../insight/plan/index.ts'
 import type { KubeTransport } from '../../kube/client/transport.ts'
 import { notChecked, type HealthFinding } from '../../kube/health/finding.ts'

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { liveKeysIn, saveStoppedMember } from '../../backup/index.ts'
+import { liveKeysIn, saveStoppedMember } from '../../store/snapshot/index.ts'
 import { counted, errorText, listText, sleep, unlessThrown } from '../../base/index.ts'
 import { idOf } from '../../kube/addons/local-volumes/folder-store.ts'
 import { POOL_SOURCE_FILE } from '../../kube/addons/local-volumes/names.ts'

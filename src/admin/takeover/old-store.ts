@@ -7,7 +7,7 @@ import {
   receiveBackup,
   saveStoppedEtcd,
   type StoreKeyValuesAtRevision,
-} from '../../backup/index.ts'
+} from '../../store/snapshot/index.ts'
 import { hostOfUrl } from '../../base/index.ts'
 import { connect, type Client } from '../../client/index.ts'
 import { readEncryptionFile } from '../../run/control-plane/api-security.ts'

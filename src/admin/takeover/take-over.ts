@@ -1,6 +1,6 @@
 // `keelson takeover`: from a running k3s or kubeadm to a running Keelson, on one machine.
 import { basename, join, resolve } from 'node:path'
-import { saveLiveKeys } from '../../backup/index.ts'
+import { saveLiveKeys } from '../../store/snapshot/index.ts'
 import { errorText, listText } from '../../base/index.ts'
 import { Node, Pod } from '../../kube/api/generated/core.ts'
 import { findingText, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'

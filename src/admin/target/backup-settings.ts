@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { serviceVariablesIfInstalled } from '../../run/layout/service-environment.ts'
 import { readMemberRecord } from '../../run/layout/machine-dir.ts'
 import { memberBackupSettings } from '../../run/machine/member-flags.ts'
-import { BACKUP_SETTINGS, type BackupSettings } from '../../run/settings/backups.ts'
+import { BACKUP_SETTINGS, type BackupSettings } from '../../store/settings/backups.ts'
 import { readSettings } from '../../base/settings/setting.ts'
 import type { LocalKeelsonInstallation } from './own-cluster.ts'
 

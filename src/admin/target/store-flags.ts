@@ -34,8 +34,8 @@ export async function machineStoreFlags(): Promise<readonly string[]> {
 export async function upEndpoints(): Promise<readonly string[]> {
   const dir = upClusterHere()?.dir
   if (dir === undefined) return []
-  const { readRecord } = await import('../../run/local-cluster/index.ts')
-  const { findMembers } = await import('../../run/up/control/member-pid.ts')
+  const { readRecord } = await import('../../store/process/local-cluster/index.ts')
+  const { findMembers } = await import('../../store/process/local-cluster/member-pid.ts')
   const record = await readRecord(dir).catch(() => undefined)
   const members = await findMembers(dir, record?.members ?? [])
   const running = members.filter(({ state }) => state === 'running')

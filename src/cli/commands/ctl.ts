@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { printable, UsageError } from '../../base/index.ts'
-import { isCtlCommand } from '../ctl-commands.ts'
-import { EXIT_CODES } from '../ctl/ctl-error.ts'
-import { processIo, runCtl, textOf } from '../ctl/index.ts'
+import { isCtlCommand } from '../../store/ctl/ctl-commands.ts'
+import { EXIT_CODES } from '../../store/ctl/ctl-error.ts'
+import { processIo, runCtl, textOf } from '../../store/ctl/index.ts'
 import { realClock, realRandom } from '../../os/index.ts'
 
 /** The commands that write keys are left out: those keys are a cluster's objects. */

@@ -47,5 +47,5 @@ function noHeap(dataDir: string): never {
 
 /** Imports the member here, because every command loads this file. */
 async function* stoppedLog(dataDir: string): AsyncGenerator<string, void, void> {
-  yield* (await import('../../run/member/stopped-log.ts')).stoppedLog(dataDir)
+  yield* (await import('../../store/process/stopped-log.ts')).stoppedLog(dataDir)
 }

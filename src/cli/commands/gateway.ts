@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { parseEndpoint } from '../../rpc/index.ts'
 import { duration } from '../flags/read-argument.ts'
-import type { GatewayTcpAddress } from '../../run/gateway/tcp-gateway.ts'
+import type { GatewayTcpAddress } from '../../store/gateway/tcp-gateway.ts'
 
 /** The defaults of `etcd gateway`. */
 const LISTEN = '127.0.0.1:23790'
@@ -44,12 +44,12 @@ async function startGateway(flags: EtcdGatewayFlags): Promise<void> {
   const { discoverySrv, listenAddr, retryDelay } = flags
   let { endpoints } = flags
   if (discoverySrv !== undefined) {
-    const { discover } = await import('../ctl/index.ts')
+    const { discover } = await import('../../store/ctl/index.ts')
     const { discoverySrvName = '', insecureDiscovery = false } = flags
     const found = await discover(discoverySrv, discoverySrvName, insecureDiscovery)
     endpoints = found.map(readPlace)
   }
-  await (await import('../../run/gateway/gateway.ts')).runGateway(endpoints, listenAddr, retryDelay)
+  await (await import('../../store/gateway/gateway.ts')).runGateway(endpoints, listenAddr, retryDelay)
 }
 
 function readStart(text: string): string {

@@ -15,7 +15,7 @@ import {
   type MachineSettings,
   type JoinSettings,
 } from '../../run/settings/machine.ts'
-import type { RestorePointChoice } from '../../run/settings/backups.ts'
+import type { RestorePointChoice } from '../../store/settings/backups.ts'
 import { NODE_SETTINGS } from '../../run/settings/node.ts'
 import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { httpsUrl } from '../flags/read-argument.ts'

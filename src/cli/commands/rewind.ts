@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText, shellLine, UsageError } from '../../base/index.ts'
-import { S3_HELP } from '../../run/settings/backups.ts'
+import { S3_HELP } from '../../store/settings/backups.ts'
 import { numberReader } from '../../base/settings/kinds.ts'
 import { withCluster } from '../flags/cluster.ts'
 

@@ -1,7 +1,7 @@
 import { errorText, UsageError } from '../../base/index.ts'
-import { runMember } from '../../run/member/run-member.ts'
+import { runMember } from '../../store/process/run-member.ts'
 import { KEELSON_VERSION } from '../../os/program/version.ts'
-import { API_VERSION } from '../../server/index.ts'
+import { API_VERSION } from '../../store/server/index.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'
 
 const EXIT_FAILED = 1

@@ -6,7 +6,7 @@ import {
   ownCluster,
   type LocalKeelsonInstallation,
 } from '../../admin/target/index.ts'
-import { reportJson } from '../ctl/index.ts'
+import { reportJson } from '../../store/ctl/index.ts'
 import { showFindings } from '../findings.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
 import { write, type OutputFormatFlag } from '../printer.ts'

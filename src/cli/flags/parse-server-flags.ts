@@ -1,12 +1,12 @@
 import { Command, CommanderError, Option } from 'commander'
 import { UsageError } from '../../base/index.ts'
 import { bool } from '../../base/settings/kinds.ts'
-import { OLD_FLAGS } from '../../run/settings/old-flags.ts'
+import { OLD_FLAGS } from '../../store/settings/old-flags.ts'
 import {
   readServerSetup,
   type ServerSettingsWithWarnings,
-} from '../../run/settings/server-sources.ts'
-import { SERVER_SETTINGS } from '../../run/settings/server.ts'
+} from '../../store/settings/server-sources.ts'
+import { SERVER_SETTINGS } from '../../store/settings/server.ts'
 import { addFlags } from './setting-options.ts'
 
 /** What the command line asks for. */

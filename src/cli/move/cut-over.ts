@@ -7,7 +7,7 @@ import {
   SILENT_MS,
   type EtcdMoveStatus,
   type SourceMemberState,
-} from '../../run/move/protocol.ts'
+} from '../../store/move/protocol.ts'
 import { currentAttempt, STILL_FENCED, UNFENCED, untilUnfenced } from './abort.ts'
 import type { EtcdMoveCutOverFlags } from './flags.ts'
 import { EtcdMoveSocketClient, POLL_MS } from './member.ts'

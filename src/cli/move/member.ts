@@ -2,12 +2,12 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HealthFinding } from '../../kube/health/finding.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
-import { CHECK_MS, MOVE_SOCKET, MoveError } from '../../run/move/protocol.ts'
+import { CHECK_MS, MOVE_SOCKET, MoveError } from '../../store/move/protocol.ts'
 import type {
   EtcdMoveMemberReport,
   EtcdMoveStatus,
   EtcdMoveCommandRequest,
-} from '../../run/move/protocol.ts'
+} from '../../store/move/protocol.ts'
 
 /** The pause between two questions while a command waits. */
 export const POLL_MS = 20

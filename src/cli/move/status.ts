@@ -3,7 +3,7 @@ import type {
   EtcdMoveMemberReport,
   EtcdMoveStatus,
   EtcdMoveProgress,
-} from '../../run/move/protocol.ts'
+} from '../../store/move/protocol.ts'
 import { show, write, type OutputFormatFlag } from '../printer.ts'
 import type { EtcdMoveDataDirFlag } from './flags.ts'
 import { EtcdMoveSocketClient } from './member.ts'

@@ -1,7 +1,7 @@
 import { pino, type DestinationStream, type Level, type Logger, type StreamEntry } from 'pino'
 import { errorText, plainFields, type Log, type LogFields } from '../../base/index.ts'
 import { parseRotation, RotatingFile, type LogRotationPolicy } from './rotating-file.ts'
-import type { ServerSettings } from '../../run/settings/server.ts'
+import type { ServerSettings } from '../../store/settings/server.ts'
 
 /** The file descriptors of etcd's special output names. Any other name is a file path. */
 const STREAMS: Readonly<Record<string, number>> = {

@@ -1,4 +1,4 @@
-import { SnapshotDbFileReader, EtcdDatabaseReader } from '../../backup/index.ts'
+import { SnapshotDbFileReader, EtcdDatabaseReader } from '../../store/snapshot/index.ts'
 import { bytesToLatin1, decodeJson, unlessThrown } from '../../base/index.ts'
 import { SETTINGS } from '../../kube/api/objects/revocations.ts'
 import { ENCRYPTED } from '../../kube/apiserver/storage/encryption/encryption.ts'
@@ -6,7 +6,7 @@ import { RANGES } from '../layout/published.ts'
 import type { ClusterCidrRanges } from '../layout/ranges.ts'
 import { OWN_LABEL, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from '../layout/node-names.ts'
 import type { ClusterSettings } from '../settings/cluster-values.ts'
-import type { BackupContentsSummary } from './jobs.ts'
+import type { BackupContentsSummary } from '../../store/backup/jobs/jobs.ts'
 
 const OBJECTS = '/registry/'
 const NODES = `${OBJECTS}minions/`

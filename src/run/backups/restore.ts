@@ -6,19 +6,19 @@ import {
   keysName,
   readKeysBeside,
   splitLocation,
-} from '../../backup/archive/index.ts'
+} from '../../store/backup/archive/index.ts'
 import {
   hasKeyFile,
   unpackKeys,
   type BackupLocationConfig,
   type BackupStorage,
-} from '../../backup/archive/index.ts'
-import { snapshotBefore, stageSnapshot, type BackupPoint } from '../../backup/changes/index.ts'
+} from '../../store/backup/archive/index.ts'
+import { snapshotBefore, stageSnapshot, type BackupPoint } from '../../store/backup/changes/index.ts'
 import { errorText, UsageError } from '../../base/index.ts'
-import type { BackupSettings } from '../settings/backups.ts'
-import { locationOf } from './backup-plan.ts'
-import { BUMP_REVISIONS, bumpPast, type BackupContentsSummary } from './jobs.ts'
-import { runJob } from './run-job.ts'
+import type { BackupSettings } from '../../store/settings/backups.ts'
+import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
+import { BUMP_REVISIONS, bumpPast, type BackupContentsSummary } from '../../store/backup/jobs/jobs.ts'
+import { runJob } from '../../store/backup/jobs/run-job.ts'
 
 /** What a user is told if a backup has objects, and there are no keys for them. */
 export const NEW_KEYS =

@@ -7,10 +7,10 @@ import {
   s3Address,
   type BackupEnvironmentVariables,
   type BackupLocationConfig,
-} from '../../backup/archive/index.ts'
+} from '../../store/backup/archive/index.ts'
 import { errorText, UsageError } from '../../base/index.ts'
 import { ENVIRONMENT_FILE } from '../layout/unit.ts'
-import { checkAccess, type CheckedBackupSettings } from './backup-plan.ts'
+import { checkAccess, type CheckedBackupSettings } from '../../store/backup/jobs/backup-plan.ts'
 
 const ANSWER_MS = 15_000
 

@@ -12,7 +12,7 @@ import { runChild, type ChildConnectionAcceptors } from '../../kube/control-plan
 import { ask } from '../../rpc/json-socket/index.ts'
 import { MEMBER_FILES } from '../layout/machine.ts'
 import { FAULTS_COMMAND, MAIN } from '../../os/program/program-path.ts'
-import { acceptorLog } from '../member-options/listener-options.ts'
+import { acceptorLog } from '../../store/settings/member/listener-options.ts'
 import { CONSOLE_SOCKET, type ConsoleSetup } from './setup.ts'
 
 /** The owner of the data directory can issue this certificate anyway. It outlasts a session. */

@@ -11,9 +11,9 @@ import {
   linkFor,
   releaseAddress,
 } from '../../kube/network/host/lan-address.ts'
-import type { Member } from '../../member/index.ts'
+import type { Member } from '../../store/member/index.ts'
 import { realClock } from '../../os/index.ts'
-import type { MemberCompanion } from '../member/components.ts'
+import type { MemberCompanion } from '../../store/process/components.ts'
 import { commandClient } from '../layout/discovery.ts'
 import { readCa } from '../layout/machine-dir.ts'
 import { urlOf, type MachineRecord } from '../layout/machine.ts'

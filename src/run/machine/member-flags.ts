@@ -3,14 +3,14 @@ import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
 import { likenessOf } from '../like/index.ts'
-import type { BackupSettings } from '../settings/backups.ts'
-import { withDefaults } from '../settings/defaults.ts'
+import type { BackupSettings } from '../../store/settings/backups.ts'
+import { withDefaults } from '../../store/settings/defaults.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
 import {
   readServerSetup,
   SERVER_NAMES,
   type ServerSettingsWithWarnings,
-} from '../settings/server-sources.ts'
+} from '../../store/settings/server-sources.ts'
 import {
   absoluteTexts,
   givenBy,
@@ -86,7 +86,7 @@ export async function checkMemberHere(
   backups: NodeJS.ProcessEnv | 'here' | false,
 ): Promise<void> {
   const variables = typeof backups === 'object' ? backups : undefined
-  const { checkSettings } = await import('../member/check-settings.ts')
+  const { checkSettings } = await import('../../store/process/check-settings.ts')
   const cwd = process.cwd()
   // The member runs there, so a relative path starts there.
   process.chdir(dir)

@@ -9,8 +9,8 @@ import { keepRenewed } from '../../kube/pki/renewal.ts'
 import { createFile, realClock } from '../../os/index.ts'
 import { listenOnDefaultPort } from '../console/loopback.ts'
 import { likenessOf } from '../like/index.ts'
-import { checkSettings } from '../member/check-settings.ts'
-import { keepMember } from '../member/run-member.ts'
+import { checkSettings } from '../../store/process/check-settings.ts'
+import { keepMember } from '../../store/process/run-member.ts'
 import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { ProcessExitCause } from '../../os/supervisor/ending.ts'
 import { LiveSettingValue } from '../../os/supervisor/index.ts'
@@ -27,7 +27,7 @@ import type { ClusterCidrRanges } from '../layout/ranges.ts'
 import type { RunningMachineContext } from './running.ts'
 import { tuneEngineForSize } from '../../os/supervisor/tune-engine.ts'
 
-export { exitAs } from '../member/run-member.ts'
+export { exitAs } from '../../store/process/run-member.ts'
 
 const RETRY_MS = 500
 /** The store, the API server and the Node usually answer within this time. */

@@ -1,4 +1,4 @@
-import { STORE_DEFAULTS } from './defaults.ts'
+import { STORE_DEFAULTS } from '../../store/settings/defaults.ts'
 import { readDuration, want } from '../../base/settings/kinds.ts'
 import { declare, grouped } from '../../base/settings/setting.ts'
 

@@ -1,5 +1,5 @@
 import { CONFIG_FILE, MACHINE_DIR } from './machine-paths.ts'
-import { BACKUP_SETTINGS, type RestorePointChoice } from './backups.ts'
+import { BACKUP_SETTINGS, type RestorePointChoice } from '../../store/settings/backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { HISTORY_SETTINGS } from './history.ts'
 import { addressOrNone, directory, file, named, oneOf, toggle, want } from '../../base/settings/kinds.ts'

@@ -1,4 +1,4 @@
-import { BACKUP_SETTINGS, type RestorePointChoice } from './backups.ts'
+import { BACKUP_SETTINGS, type RestorePointChoice } from '../../store/settings/backups.ts'
 import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
 import { HISTORY_SETTINGS } from './history.ts'
 import { between, directory, named, oneOf, toggle } from '../../base/settings/kinds.ts'

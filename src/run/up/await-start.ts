@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { LocalCluster, OnWarning } from '../local-cluster/index.ts'
+import type { LocalCluster, OnWarning } from '../../store/process/local-cluster/index.ts'
 import type { UpMemberStatusPoller } from './cluster-watcher.ts'
 import { runSmokeTest, type SmokeReport } from './smoke-test.ts'
 import { untilStalled } from './start-watchdog.ts'

@@ -2,7 +2,7 @@ import { metricValue } from '../../base/index.ts'
 import { method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { RpcError, type RpcChannel } from '../../rpc/index.ts'
-import type { LocalCluster } from '../local-cluster/index.ts'
+import type { LocalCluster } from '../../store/process/local-cluster/index.ts'
 
 const STATUS_TIMEOUT_MS = 400
 const NO_ANSWER = new Set(['Unavailable', 'DeadlineExceeded'])
@@ -84,7 +84,7 @@ export class UpMemberStatusPoller {
 }
 
 async function viewOfMetrics(url: string): Promise<Partial<UpMemberView>> {
-  const { readMetrics } = await import('../read-metrics.ts')
+  const { readMetrics } = await import('../../store/health/read-metrics.ts')
   const text = await readMetrics(url, undefined)
   const value = (name: string): number => metricValue(text, name) ?? 0
   return {

@@ -1,9 +1,9 @@
 import type { ConsoleUpFaultAction, ConsoleUpMemberOrNode } from '../../console/protocol/index.ts'
 import { CallError, type ConsoleUpCallHandlers } from '../../console/server/index.ts'
-import type { LocalCluster, UpClusterFileMember } from '../local-cluster/index.ts'
+import type { LocalCluster, UpClusterFileMember } from '../../store/process/local-cluster/index.ts'
 import { actOn } from './control/faults.ts'
 import { isIsolated, UpClusterRemoteControl, LocalMembersError } from './control/local-members.ts'
-import { memberState } from './control/member-pid.ts'
+import { memberState } from '../../store/process/local-cluster/member-pid.ts'
 import type { UpNodeView } from '../layout/node-names.ts'
 
 const FAULTS: readonly ConsoleUpFaultAction[] = [

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { LocalCluster } from '../local-cluster/index.ts'
+import type { LocalCluster } from '../../store/process/local-cluster/index.ts'
 
 /** The folder of the target files, in the cluster's directory. */
 export const TARGETS_DIR = 'targets'

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 import { runProgram } from '../../os/index.ts'
-import { stateInStat } from './control/member-pid.ts'
+import { stateInStat } from '../../store/process/local-cluster/member-pid.ts'
 
 /** Process states that mean running, waiting for a CPU, or waiting for the disk (U on macOS). */
 const BUSY = /^[RDU]/

@@ -9,7 +9,7 @@ import {
   TcpGateway,
   type TcpGatewayOptions,
   type GatewayTcpAddress,
-} from '../gateway/tcp-gateway.ts'
+} from '../../store/gateway/tcp-gateway.ts'
 import { UpLazyNodeStarter } from './nodes/lazy-nodes.ts'
 import { MACHINES_DIR } from '../layout/node-names.ts'
 import type { UpNodeRuntimeChoice } from './nodes/node-runtime.ts'

@@ -1,5 +1,5 @@
 import type { Client, MemberStatus } from '../../client/index.ts'
-import type { LocalCluster, MemberProcess } from '../../run/local-cluster/index.ts'
+import type { LocalCluster, MemberProcess } from '../../store/process/local-cluster/index.ts'
 import { LOOK_TIMEOUT_MS } from './limits.ts'
 
 /** Each member's status, in member order. Undefined for a member that does not respond. */

@@ -10,7 +10,7 @@ import {
   type OperationRecord,
   type JudgedWatchHistory,
 } from '../judge/index.ts'
-import type { MemberLaunchOverrides } from '../../run/local-cluster/index.ts'
+import type { MemberLaunchOverrides } from '../../store/process/local-cluster/index.ts'
 import type { RunEvidence } from '../judge/run-evidence.ts'
 import { readAccess, readMember, runClient, type WorkloadContext } from '../workloads/index.ts'
 import { HEAL_TIMEOUT_MS, RECOVERY_MS, SIDE_THINK_MS, THINK_MS } from './limits.ts'

@@ -2,7 +2,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { KeelsonError } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { isOk } from '../judge/index.ts'
-import type { LocalCluster } from '../../run/local-cluster/index.ts'
+import type { LocalCluster } from '../../store/process/local-cluster/index.ts'
 import {
   ignoreFaults,
   OPERATION_TIMEOUT_MS,

@@ -17,7 +17,7 @@
  */
 export * from './draw.ts'
 export * from './host.ts'
-export { MemoryDisk } from '../../member/disk/memory/index.ts'
+export { MemoryDisk } from '../../store/member/disk/memory/index.ts'
 export { SimMemberCluster, type SimMemberClusterOptions } from './members/cluster.ts'
 export {
   DAMAGING_FAULTS,

@@ -1,4 +1,4 @@
-import type { ValueLimits } from '../../member/index.ts'
+import type { ValueLimits } from '../../store/member/index.ts'
 
 /** Network conditions, which can change during a run. Times are virtual milliseconds. */
 export interface SimNetworkConditions {

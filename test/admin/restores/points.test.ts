@@ -4,8 +4,8 @@ import { backupPoint, choosePoint, isNewest } from '../../../src/admin/restores/
 import { newestFirst } from '../../../src/kube/api/backups/claim-data.ts'
 import { nodePoint, type RestorePoint } from '../../../src/admin/restores/points.ts'
 import { checkIntact } from '../../../src/admin/restores/saved-namespace.ts'
-import { backupName } from '../../../src/backup/archive/index.ts'
-import { at } from '../../backup/snapshot-files.ts'
+import { backupName } from '../../../src/store/backup/archive/index.ts'
+import { at } from '../../store/snapshot/snapshot-files.ts'
 
 const HOUR = 3_600_000
 const first = (position: number): VolumeVersion => ({ epoch: 'u/10', past: [], position })

@@ -1,16 +1,16 @@
 import { concatBytes, Fifo, SILENT_LOG } from '../../../src/base/index.ts'
-import { createLevelDisk } from '../../../src/member/disk/level/level-disk.ts'
-import { LIMITS } from '../../../src/member/limits.ts'
-import { RaftLogWriter } from '../../../src/member/loop/log-writer.ts'
+import { createLevelDisk } from '../../../src/store/member/disk/level/level-disk.ts'
+import { LIMITS } from '../../../src/store/member/limits.ts'
+import { RaftLogWriter } from '../../../src/store/member/loop/log-writer.ts'
 import { realClock as clock, realRandom } from '../../../src/os/index.ts'
 import {
   createRaft,
   type Entry,
   type RaftLogReader,
   type RaftStorageWrite,
-} from '../../../src/raft/core/index.ts'
-import { openRaftLog } from '../../../src/raft/log/index.ts'
-import { createPeerTransport } from '../../../src/raft/transport/index.ts'
+} from '../../../src/store/raft/core/index.ts'
+import { openRaftLog } from '../../../src/store/raft/log/index.ts'
+import { createPeerTransport } from '../../../src/store/raft/transport/index.ts'
 import type { RpcServiceTable } from '../../../src/rpc/index.ts'
 import { LEADER, putOnly, syncedFile, unused, type Parts } from './parts.ts'
 import { until } from '../../harness/until.ts'

@@ -6,10 +6,10 @@ import {
   startMember,
   type MemberOptions,
   type RunningMember,
-} from '../../../src/member/index.ts'
+} from '../../../src/store/member/index.ts'
 import { realClock, realRandom, sha1 } from '../../../src/os/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
-import { grpcNetwork } from '../../../src/raft/transport/index.ts'
+import { grpcNetwork } from '../../../src/store/raft/transport/index.ts'
 
 /** Low enough that a few thousand puts cause log truncations and snapshot transfers. */
 const SETTINGS = {

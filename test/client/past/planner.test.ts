@@ -11,7 +11,7 @@ import {
 } from '../../../src/client/past/rewind-steps.ts'
 import type { RewindStep } from '../../../src/client/past/rewind-steps.ts'
 import { codec } from '../../../src/proto/index.ts'
-import { checkTxn } from '../../../src/state/mvcc/index.ts'
+import { checkTxn } from '../../../src/store/state/mvcc/index.ts'
 import { seedsOf } from '../../harness/seeds.ts'
 import { bytes, present, text } from '../../harness/values.ts'
 

@@ -4,7 +4,7 @@ import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } fr
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { tryDecrypt } from '../../../src/backup/archive/index.ts'
+import { tryDecrypt } from '../../../src/store/backup/archive/index.ts'
 import { idOf, listSaved } from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { findProgram, freePort } from '../../../src/os/index.ts'
 import {
@@ -12,7 +12,7 @@ import {
   repositoryAt,
   withDerivedPassword,
 } from '../../../src/run/backups/repository/repository.ts'
-import { NEVER } from '../../backup/snapshot-files.ts'
+import { NEVER } from '../../store/snapshot/snapshot-files.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { startKeelson, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'

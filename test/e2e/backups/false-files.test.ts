@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { backupName, openPlace } from '../../../src/backup/archive/index.ts'
+import { backupName, openPlace } from '../../../src/store/backup/archive/index.ts'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import {
   listSaved,
@@ -12,15 +12,15 @@ import {
 import { restoreVolume } from '../../../src/kube/addons/local-volumes/restores/from-backup.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock, runProgram } from '../../../src/os/index.ts'
-import { changeLedger, readLedger } from '../../../src/run/backups/repository/ledger-file.ts'
-import { verifyPlace } from '../../../src/run/backups/verify/round.ts'
+import { changeLedger, readLedger } from '../../../src/store/backup/verify/ledger-file.ts'
+import { verifyPlace } from '../../../src/store/backup/verify/round.ts'
 import { proveVolume } from '../../../src/run/backups/repository/volume.ts'
 import { pruneVolumes } from '../../../src/run/backups/volumes/prune.ts'
 import { extractFiles } from '../../../src/admin/restores/extract.ts'
 import { filesOfBackup } from '../../../src/admin/restores/point-files.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { falseFiles, hashOf, type TreeNode } from './false-files.ts'
-import { at, NEVER as signal } from '../../backup/snapshot-files.ts'
+import { at, NEVER as signal } from '../../store/snapshot/snapshot-files.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
 const folder = (name: string, ...children: TreeNode[]) => ({ name, type: 'dir', children })

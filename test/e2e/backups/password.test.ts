@@ -3,12 +3,12 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
 import { changePassword } from '../../../src/admin/backups/change-password.ts'
-import { backupName, checksumOf, decryptSnapshot } from '../../../src/backup/archive/index.ts'
-import { isEncrypted } from '../../../src/backup/archive/index.ts'
-import { addBackup, openPlace, type StoreMoment } from '../../../src/backup/archive/index.ts'
-import { readChainKey, writeChainStart } from '../../../src/backup/changes/chain-start.ts'
+import { backupName, checksumOf, decryptSnapshot } from '../../../src/store/backup/archive/index.ts'
+import { isEncrypted } from '../../../src/store/backup/archive/index.ts'
+import { addBackup, openPlace, type StoreMoment } from '../../../src/store/backup/archive/index.ts'
+import { readChainKey, writeChainStart } from '../../../src/store/backup/changes/chain-start.ts'
 import { temporaryDir } from '../../harness/processes.ts'
-import { at, NEVER, order, summed } from '../../backup/snapshot-files.ts'
+import { at, NEVER, order, summed } from '../../store/snapshot/snapshot-files.ts'
 
 /** It has the magic number of a snapshot, by which a password is known to fit. */
 const SNAPSHOT = summed(4096, Buffer.from('edda0ced', 'hex'))

@@ -10,7 +10,7 @@ import {
   type TcpNetConnectOpts,
 } from 'node:net'
 import { test, type Test } from 'tap'
-import { openPlace, readAll } from '../../../src/backup/archive/index.ts'
+import { openPlace, readAll } from '../../../src/store/backup/archive/index.ts'
 import { restic } from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import { sendHttp1 } from '../../../src/rpc/index.ts'

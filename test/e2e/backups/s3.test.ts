@@ -1,20 +1,20 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { backupName } from '../../../src/backup/archive/catalog.ts'
+import { backupName } from '../../../src/store/backup/archive/catalog.ts'
 import {
   listBackups,
   openPlace,
   surveyBackups,
   takeBackup,
-} from '../../../src/backup/archive/index.ts'
-import { readAll } from '../../../src/backup/archive/place.ts'
+} from '../../../src/store/backup/archive/index.ts'
+import { readAll } from '../../../src/store/backup/archive/place.ts'
 import { connect } from '../../../src/client/index.ts'
 import * as engine from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { findProgram, freePort } from '../../../src/os/index.ts'
 import { prepareRepository, repositoryAt } from '../../../src/run/backups/repository/repository.ts'
 import { askServer } from '../../../src/run/backups/service-check.ts'
-import { at, inPieces, NEVER, order, summed } from '../../backup/snapshot-files.ts'
+import { at, inPieces, NEVER, order, summed } from '../../store/snapshot/snapshot-files.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'

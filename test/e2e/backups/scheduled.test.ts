@@ -1,7 +1,7 @@
 import { copyFileSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { test } from 'tap'
-import { originOf } from '../../../src/backup/archive/catalog.ts'
+import { originOf } from '../../../src/store/backup/archive/catalog.ts'
 import { connect, prefix } from '../../../src/client/index.ts'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
 import { keelson } from '../../harness/run-keelson.ts'

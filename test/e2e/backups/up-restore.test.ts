@@ -9,7 +9,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import t, { test } from 'tap'
-import { listBackups, openPlace } from '../../../src/backup/archive/index.ts'
+import { listBackups, openPlace } from '../../../src/store/backup/archive/index.ts'
 import { UpRestoreStagingDir } from '../../../src/run/up/restore/restore-folder.ts'
 import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import { keelson } from '../../harness/run-keelson.ts'

@@ -6,13 +6,13 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { backupName, openPlace } from '../../../src/backup/archive/index.ts'
+import { backupName, openPlace } from '../../../src/store/backup/archive/index.ts'
 import { SILENT_LOG } from '../../../src/base/index.ts'
 import { saveVolumes } from '../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock } from '../../../src/os/index.ts'
 import { proveRepaired, repairIfNeeded } from '../../../src/run/backups/repository/repair.ts'
-import { verifyPlace, type VerifyRoundOptions } from '../../../src/run/backups/verify/round.ts'
+import { verifyPlace, type VerifyRoundOptions } from '../../../src/store/backup/verify/round.ts'
 import {
   prepareRepository,
   repositoryForNodes,
@@ -25,13 +25,13 @@ import {
   VOLUME_MARKS,
 } from '../../../src/kube/api/objects/local-volumes.ts'
 import { savedOf } from '../../../src/kube/api/objects/volume-backup.ts'
-import { changeLedger } from '../../../src/run/backups/repository/ledger-file.ts'
+import { changeLedger } from '../../../src/store/backup/verify/ledger-file.ts'
 import { placeProofOf } from '../../../src/run/backups/verify/publish.ts'
 import { markVolumes } from '../../../src/run/backups/volumes/marks.ts'
 import { ResticRestServer } from '../../../src/run/backups/volumes/rest-server.ts'
 import { restUrl } from '../../../src/kube/addons/local-volumes/backups/relay.ts'
 import { temporaryDir } from '../../harness/processes.ts'
-import { at, NEVER as signal, STORE, summed } from '../../backup/snapshot-files.ts'
+import { at, NEVER as signal, STORE, summed } from '../../store/snapshot/snapshot-files.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
 const tell = (): void => {}

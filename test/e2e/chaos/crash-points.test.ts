@@ -5,12 +5,12 @@ import {
   FailpointRegistry,
   pointedDisk,
   pointedNetwork,
-} from '../../../src/run/member/failpoints/index.ts'
+} from '../../../src/store/process/failpoints/index.ts'
 import { method } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
-import { SimulatedStore } from '../../member/simulated-store.ts'
+import { SimulatedStore } from '../../store/member/simulated-store.ts'
 import { launchLoneMember } from '../../harness/store/lone-member.ts'
 import { freeAddresses } from '../../harness/store/address.ts'
 import { present } from '../../harness/values.ts'

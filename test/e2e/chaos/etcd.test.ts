@@ -1,6 +1,6 @@
 import { test } from 'tap'
 import { runChaos } from '../../../src/verify/chaos/index.ts'
-import { LocalCluster } from '../../../src/run/local-cluster/index.ts'
+import { LocalCluster } from '../../../src/store/process/local-cluster/index.ts'
 import { etcdMissing } from '../../harness/etcdctl.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 

@@ -9,7 +9,7 @@ import { MemberDiskAndClockFaults } from '../../../src/verify/chaos/faults/membe
 import { connect } from '../../../src/client/index.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
-import { LocalCluster } from '../../../src/run/local-cluster/index.ts'
+import { LocalCluster } from '../../../src/store/process/local-cluster/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 

@@ -1,7 +1,7 @@
 import { createServer, connect, type Server } from 'node:net'
 import { test, type Test } from 'tap'
 import { SILENT_LOG, type LogFields } from '../../../src/base/index.ts'
-import { TcpGateway, type GatewayTcpAddress } from '../../../src/run/gateway/tcp-gateway.ts'
+import { TcpGateway, type GatewayTcpAddress } from '../../../src/store/gateway/tcp-gateway.ts'
 import { ManualClock } from '../../harness/manual-clock.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 

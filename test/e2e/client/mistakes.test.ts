@@ -1,7 +1,7 @@
 // What a user without a type checker, or with the habits of another client, gets wrong.
 import { test } from 'tap'
 import { connect, prefix } from '../../../src/client/index.ts'
-import { embed } from '../../../src/embed/index.ts'
+import { embed } from '../../../src/store/embed/index.ts'
 import { freePort } from '../../../src/os/index.ts'
 import { makeCertificates } from '../../harness/certificates.ts'
 import { startKeelson, temporaryDir } from '../../harness/processes.ts'

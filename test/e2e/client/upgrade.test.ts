@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { test } from 'tap'
 import { values } from '../../../src/client/index.ts'
-import { embed } from '../../../src/embed/index.ts'
+import { embed } from '../../../src/store/embed/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { freeAddress, freeAddresses } from '../../harness/store/address.ts'
 import { launchLoneMember, startLoneMember } from '../../harness/store/lone-member.ts'

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Test } from 'tap'
 import { unlessThrown } from '../../../src/base/index.ts'
-import { embed, type EmbeddedStore, type EmbedOptions } from '../../../src/embed/index.ts'
+import { embed, type EmbeddedStore, type EmbedOptions } from '../../../src/store/embed/index.ts'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 
 /** The options of a test that looks at a process's threads or descriptors. */

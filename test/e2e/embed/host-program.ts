@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { createInterface } from 'node:readline'
 import { cachedDataVersionTag } from 'node:v8'
-import type { EmbeddedStore, EmbedOptions } from '../../../src/embed/index.ts'
+import type { EmbeddedStore, EmbedOptions } from '../../../src/store/embed/index.ts'
 
 const input = createInterface({ input: process.stdin })
 let started: EmbeddedStore | undefined
@@ -16,7 +16,7 @@ function store(): EmbeddedStore {
 
 const COMMANDS = {
   start: async () => {
-    const { embed } = await import('../../../src/embed/index.ts')
+    const { embed } = await import('../../../src/store/embed/index.ts')
     started = await embed(JSON.parse(process.argv[2] ?? '') as EmbedOptions)
     return started.clientUrls
   },

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import type { Test } from 'tap'
-import type { EmbedOptions } from '../../../src/embed/index.ts'
+import type { EmbedOptions } from '../../../src/store/embed/index.ts'
 import { startProgram } from '../../harness/processes.ts'
 import type { Program } from '../../harness/program.ts'
 import { until } from '../../harness/until.ts'

@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import { test } from 'tap'
-import { embed } from '../../../src/embed/index.ts'
+import { embed } from '../../../src/store/embed/index.ts'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 import { freeAddress } from '../../harness/store/address.ts'
 import { until } from '../../harness/until.ts'
 import { checkReopening, descriptorsOf, embedIn, memberThreads, NEEDS_PROC } from './embedding.ts'
 import { Host } from './host.ts'
 
-const EMBED = new URL('../../../src/embed/index.js', import.meta.url).href
+const EMBED = new URL('../../../src/store/embed/index.js', import.meta.url).href
 
 function socketsOf({ program }: Host): readonly string[] {
   return descriptorsOf(program.livePid()).filter((target) => target.startsWith('socket:'))

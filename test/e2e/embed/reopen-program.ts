@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { unlessThrown } from '../../../src/base/index.ts'
-import { embed } from '../../../src/embed/index.ts'
+import { embed } from '../../../src/store/embed/index.ts'
 
 const [dataDir = '', rounds] = process.argv.slice(2)
 const threads = () => readdirSync('/proc/self/task')

@@ -9,7 +9,7 @@ import { ConfigMap, Namespace, Secret } from '../../../src/kube/api/generated/co
 import { objectsOf, partOf } from '../../../src/kube/api/json.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { freePorts, realClock } from '../../../src/os/index.ts'
-import { openBackup } from '../../backup/memory-backup.ts'
+import { openBackup } from '../../store/snapshot/memory-backup.ts'
 import { httpClient } from '../../harness/api/http-client.ts'
 import { freeAddress } from '../../harness/store/address.ts'
 import { startLoneMember } from '../../harness/store/lone-member.ts'

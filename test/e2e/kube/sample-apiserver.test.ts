@@ -1,5 +1,5 @@
 import { test, type Test } from 'tap'
-import { readRecord } from '../../../src/run/local-cluster/index.ts'
+import { readRecord } from '../../../src/store/process/local-cluster/index.ts'
 import { findProgram, freePort } from '../../../src/os/index.ts'
 import { check, refused, step, type Step } from '../store/command-steps.ts'
 import { buildGo } from '../../harness/go-program.ts'

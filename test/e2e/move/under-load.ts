@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { textOrEmpty } from '../../../src/os/index.ts'
 import { method } from '../../../src/proto/index.ts'
-import type { EtcdMoveStatus } from '../../../src/run/move/protocol.ts'
+import type { EtcdMoveStatus } from '../../../src/store/move/protocol.ts'
 import { until } from '../../harness/until.ts'
 import type { Program } from '../../harness/program.ts'
 import { Stack } from '../../harness/control-plane/stack.ts'

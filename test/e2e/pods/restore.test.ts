@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { listBackups, openPlace } from '../../../src/backup/archive/index.ts'
+import { listBackups, openPlace } from '../../../src/store/backup/archive/index.ts'
 import { ConfigMap } from '../../../src/kube/api/generated/core.ts'
 import { connectTo } from '../../harness/control-plane/connection.ts'
 import { startUp } from '../../harness/up.ts'

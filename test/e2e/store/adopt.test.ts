@@ -12,7 +12,7 @@ import {
   method,
 } from '../../../src/proto/index.ts'
 import { keelson } from '../../harness/run-keelson.ts'
-import { putOf } from '../../state/mvcc/requests.ts'
+import { putOf } from '../../store/state/mvcc/requests.ts'
 import { Etcdctl, etcdMissing } from '../../harness/etcdctl.ts'
 import { freeAddress, freeAddresses, type MemberAddress } from '../../harness/store/address.ts'
 import {

@@ -10,7 +10,7 @@ import {
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
 import { DgramSocket } from 'node-unix-socket'
-import { srvCluster, type SrvResolver } from '../../../src/run/member/srv-cluster.ts'
+import { srvCluster, type SrvResolver } from '../../../src/store/process/srv-cluster.ts'
 import { RotatingFile } from '../../../src/os/log/rotating-file.ts'
 import { method } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'

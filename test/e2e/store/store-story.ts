@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { method, type KeyValue } from '../../../src/proto/index.ts'
-import { allKeys, kvText, putOf } from '../../state/mvcc/requests.ts'
+import { allKeys, kvText, putOf } from '../../store/state/mvcc/requests.ts'
 import type { MemberAddress } from '../../harness/store/address.ts'
 import type { ServingMember } from '../../harness/store/lone-member.ts'
 

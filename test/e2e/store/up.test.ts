@@ -4,7 +4,7 @@ import { test, type Test } from 'tap'
 import { untilStalled } from '../../../src/run/up/start-watchdog.ts'
 import { method } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
-import { LocalCluster, type UpClusterFile } from '../../../src/run/local-cluster/index.ts'
+import { LocalCluster, type UpClusterFile } from '../../../src/store/process/local-cluster/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
 import { countOf, errorsIn, readLog } from './log-lines.ts'
 import {

@@ -1,7 +1,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { decryptKeys, encrypt } from '../../../src/backup/archive/password.ts'
+import { decryptKeys, encrypt } from '../../../src/store/backup/archive/password.ts'
 import { aborted, SILENT_LOG } from '../../../src/base/index.ts'
 import { hookOf } from '../../../src/kube/addons/local-volumes/backups/hooks.ts'
 import { runOwedHooks } from '../../../src/kube/addons/local-volumes/backups/owed-hooks.ts'

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { withDefaults } from '../../../src/run/settings/defaults.ts'
+import { withDefaults } from '../../../src/store/settings/defaults.ts'
 import { flagsOf } from '../../../src/base/settings/setting.ts'
 import { checkWay } from './scenarios.ts'
 import { SHIPPED } from './ways.ts'

@@ -8,7 +8,7 @@ import {
   type Random,
 } from '../../../src/base/index.ts'
 import { connect, type Client } from '../../../src/client/index.ts'
-import { MEMBER_DEFAULTS, startMember } from '../../../src/member/index.ts'
+import { MEMBER_DEFAULTS, startMember } from '../../../src/store/member/index.ts'
 import { realClock, realRandom, sha1 } from '../../../src/os/index.ts'
 import {
   createApiServer,
@@ -23,7 +23,7 @@ import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { localChannel, type RpcChannel, type RpcServiceTable } from '../../../src/rpc/index.ts'
-import { CLUSTER_VERSION, createServices } from '../../../src/server/index.ts'
+import { CLUSTER_VERSION, createServices } from '../../../src/store/server/index.ts'
 import { MemoryDisk } from '../../../src/verify/sim/index.ts'
 import { freeAddress } from '../store/address.ts'
 import { startLoneMember } from '../store/lone-member.ts'

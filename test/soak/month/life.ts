@@ -1,6 +1,6 @@
 // One simulated cluster with etcd's default timing, for days on end. The first member never
 // restarts, so its timers and counters pass 2^31 ms, and whatever it leaks stays.
-import { mayRepeat } from '../../../src/raft/transport/index.ts'
+import { mayRepeat } from '../../../src/store/raft/transport/index.ts'
 import {
   createWorld,
   divergenceReports,

@@ -1,6 +1,6 @@
-import { raftOf } from '../../../src/raft/core/raft.ts'
-import { MemoryLog } from '../../raft/core/memory-log.ts'
-import type { Member } from '../../raft/core/raft-world.ts'
+import { raftOf } from '../../../src/store/raft/core/raft.ts'
+import { MemoryLog } from '../../store/raft/core/memory-log.ts'
+import type { Member } from '../../store/raft/core/raft-world.ts'
 
 /** Nothing changes these. The core also recognizes a finished write by its identity. */
 const SHARED_FIELDS = new Set(['config', 'reader', 'write', 'conf', 'members', 'hardState'])

@@ -1,10 +1,10 @@
 // Runs the real core. A step of a member depends only on that member's state and on its input, so
 // each runs once, however many states of the cluster contain it.
 import { errorText, InvariantError } from '../../../src/base/index.ts'
-import { LostLogError, type Message } from '../../../src/raft/core/index.ts'
-import { lastIndex } from '../../../src/raft/core/log.ts'
-import type { RaftScript } from '../../raft/core/raft-script.ts'
-import type { Member } from '../../raft/core/raft-world.ts'
+import { LostLogError, type Message } from '../../../src/store/raft/core/index.ts'
+import { lastIndex } from '../../../src/store/raft/core/log.ts'
+import type { RaftScript } from '../../store/raft/core/raft-script.ts'
+import type { Member } from '../../store/raft/core/raft-world.ts'
 import { getOrAdd } from './collections.ts'
 import { copyMember } from './copy-member.ts'
 import { viewOf, Violation, type ViewChange } from './rules.ts'

@@ -1,6 +1,6 @@
 // The planted bugs break the other rules. These two would fail later than those, so they get cases.
 import { test } from 'tap'
-import { RaftScript } from '../../raft/core/raft-script.ts'
+import { RaftScript } from '../../store/raft/core/raft-script.ts'
 import { judge, NO_HISTORY, viewOf, type MemberView } from './rules.ts'
 
 /** The leader of two members, after it has appended these proposals. */

@@ -1,15 +1,15 @@
 // The rules that every step must keep: figure 3.2 of the Raft thesis, and three of Keelson's.
-import { changeConf } from '../../../src/raft/core/index.ts'
+import { changeConf } from '../../../src/store/raft/core/index.ts'
 import type {
   ConfState,
   Entry,
   MemberId,
   Message,
   ReadState,
-} from '../../../src/raft/core/index.ts'
-import { entriesBetween, firstIndex, lastIndex, termAt } from '../../../src/raft/core/log.ts'
-import { NO_MEMBERS, type Member } from '../../raft/core/raft-world.ts'
-import { renderConf, renderEntry, renderMessage } from '../../raft/core/render.ts'
+} from '../../../src/store/raft/core/index.ts'
+import { entriesBetween, firstIndex, lastIndex, termAt } from '../../../src/store/raft/core/log.ts'
+import { NO_MEMBERS, type Member } from '../../store/raft/core/raft-world.ts'
+import { renderConf, renderEntry, renderMessage } from '../../store/raft/core/render.ts'
 
 export type Rule =
   | 'election safety'

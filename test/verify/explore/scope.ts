@@ -1,5 +1,5 @@
 // What a search covers: a start, the events that may follow in any order, and the bounds.
-import type { Member } from '../../raft/core/raft-world.ts'
+import type { Member } from '../../store/raft/core/raft-world.ts'
 import type { SubjectName } from './subjects.ts'
 
 /** Something that a host, a timer or a fault does to a member. */

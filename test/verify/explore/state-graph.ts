@@ -2,8 +2,8 @@
 //
 // The network is the set of all messages that were ever sent. Any of them may arrive at any time,
 // any number of times or never, which covers every loss, duplicate and reordering.
-import type { Message } from '../../../src/raft/core/index.ts'
-import { RaftScript } from '../../raft/core/raft-script.ts'
+import type { Message } from '../../../src/store/raft/core/index.ts'
+import { RaftScript } from '../../store/raft/core/raft-script.ts'
 import { itemAt } from './collections.ts'
 import { MemberSteps, type Input, type MemberState, type SentMessage } from './member-steps.ts'
 import { Observer, type Observation } from './observer.ts'

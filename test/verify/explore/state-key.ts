@@ -1,6 +1,6 @@
 // Recognizes equal states, also under a renaming of members.
 import { hash } from 'node:crypto'
-import type { MemberId } from '../../../src/raft/core/index.ts'
+import type { MemberId } from '../../../src/store/raft/core/index.ts'
 import { getOrAdd } from './collections.ts'
 
 /** The new id of each member, by its old id. Position 0 holds `NOBODY`. */

@@ -1,10 +1,10 @@
 // What a scope is about. The search counts the steps that show each subject, so that a scope cannot
 // pass because it never gets there.
-import { isVoter } from '../../../src/raft/core/conf-state.ts'
-import { NOBODY, type Message, type ReadState } from '../../../src/raft/core/index.ts'
-import { lastIndex, termAt } from '../../../src/raft/core/log.ts'
-import type { Member } from '../../raft/core/raft-world.ts'
-import { renderConf } from '../../raft/core/render.ts'
+import { isVoter } from '../../../src/store/raft/core/conf-state.ts'
+import { NOBODY, type Message, type ReadState } from '../../../src/store/raft/core/index.ts'
+import { lastIndex, termAt } from '../../../src/store/raft/core/log.ts'
+import type { Member } from '../../store/raft/core/raft-world.ts'
+import { renderConf } from '../../store/raft/core/render.ts'
 
 /** One step of one member. */
 interface ObservedStep {

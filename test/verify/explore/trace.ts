@@ -1,7 +1,7 @@
-// Writes the way to a violation as a transcript, which test/raft/core/transcript.test.ts replays.
+// Writes the way to a violation as a transcript, which test/store/raft/core/transcript.test.ts replays.
 import { errorText } from '../../../src/base/index.ts'
-import { RaftScript } from '../../raft/core/raft-script.ts'
-import { renderMessage } from '../../raft/core/render.ts'
+import { RaftScript } from '../../store/raft/core/raft-script.ts'
+import { renderMessage } from '../../store/raft/core/render.ts'
 import { itemAt } from './collections.ts'
 import type { SentMessage } from './member-steps.ts'
 import type { ClusterState, StateGraph, Move } from './state-graph.ts'

@@ -1,11 +1,11 @@
-import { NOBODY } from '../../../src/raft/core/index.ts'
+import { NOBODY } from '../../../src/store/raft/core/index.ts'
 import type {
   Message,
   Raft,
   ReadState,
   Ready,
   RaftStorageWrite,
-} from '../../../src/raft/core/index.ts'
+} from '../../../src/store/raft/core/index.ts'
 
 /** Takes a sound core and gives back one with a bug. */
 export type Wound = (raft: Raft) => Raft

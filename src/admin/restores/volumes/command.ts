@@ -1,5 +1,5 @@
 // `keelson volume`.
-import { isS3Url } from '../../../backup/archive/index.ts'
+import { isS3Url } from '../../../store/backup/archive/index.ts'
 import {
   listSaved,
   type ResticVolumeSnapshot,
@@ -8,7 +8,7 @@ import { realClock } from '../../../os/index.ts'
 import { abortOnSignals } from '../../../run/control-plane/remote-deps.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../../../run/layout/service-environment.ts'
 import { openCluster } from '../session.ts'
-import { locationOf } from '../../../run/backups/backup-plan.ts'
+import { locationOf } from '../../../store/backup/jobs/backup-plan.ts'
 import {
   localVolumes,
   type VolumeJobReport,

@@ -1,6 +1,6 @@
 import type { StoreConnector } from '../../../admin/backups/over-client.ts'
 import { realClock, realRandom } from '../../../os/index.ts'
-import { processIo, withCtlClient } from '../../ctl/index.ts'
+import { processIo, withCtlClient } from '../../../store/ctl/index.ts'
 
 /** Reaches the store that etcdctl's variables name, such as one of `keelson server`. */
 export function endpointConnector(): StoreConnector | undefined {

@@ -4,7 +4,7 @@ import type {
   RecoveryCandidateDir,
   RecoveryDirChoice,
   UnreadableDataDir,
-} from '../../../run/member/recover.ts'
+} from '../../../store/process/recover.ts'
 import { directory } from '../../flags/read-argument.ts'
 import { show, write, type CliOutputFormat, type CommandResultView } from '../../printer.ts'
 import { installedDir } from '../../../run/layout/installed-dir.ts'
@@ -22,7 +22,7 @@ export function recoverCommand(): Command {
     )
     .option('--apply', 'perform the recovery; without it, only print the plan')
     .action(async (given: readonly string[], { apply }: { apply?: boolean }, command: Command) => {
-      const { choose, isOfMachine, look } = await import('../../../run/member/recover.ts')
+      const { choose, isOfMachine, look } = await import('../../../store/process/recover.ts')
       const dirs = given.length > 0 ? given : [await installedDir()].filter(isOfMachine)
       if (dirs.length === 0) {
         throw new UsageError('name the data directories, or run this as root on a member machine')
@@ -69,7 +69,7 @@ function proposal({ survivor }: RecoveryCandidateDir): readonly string[] {
 
 async function recover(best: RecoveryCandidateDir): Promise<readonly string[]> {
   const { dir, survivor } = best
-  const { continueAlone, isOfMachine, ownerOf } = await import('../../../run/member/recover.ts')
+  const { continueAlone, isOfMachine, ownerOf } = await import('../../../store/process/recover.ts')
   if (isOfMachine(ownerOf(dir))) {
     return (await import('../../../admin/life/recover.ts')).recoverMachine(best)
   }

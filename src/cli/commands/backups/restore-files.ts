@@ -1,6 +1,6 @@
 // The commands that list a claim's points, and bring its files back.
 import { Command, Option } from 'commander'
-import { S3_HELP } from '../../../run/settings/backups.ts'
+import { S3_HELP } from '../../../store/settings/backups.ts'
 import { withDirOrKubeconfig, namespaceName } from '../../flags/cluster.ts'
 import { directory } from '../../flags/read-argument.ts'
 

@@ -6,7 +6,7 @@ import {
   BACKUP_SETTINGS,
   RESTORE_TO_HELP,
   type RestorePointChoice,
-} from '../../../run/settings/backups.ts'
+} from '../../../store/settings/backups.ts'
 import { named, toggle } from '../../../base/settings/kinds.ts'
 import { INIT_SETTINGS } from '../../../run/settings/machine.ts'
 import {
@@ -135,7 +135,7 @@ function fromBackup(
   const command = new Command(name).argument('<backup>', about)
   const all = { ...POINT, ...without(table, 'restore'), ...ACCESS }
   return withSettings(command, all, async ({ given: { to, ...given } }, backup) => {
-    const { pointAt } = await import('../../../backup/changes/index.ts')
+    const { pointAt } = await import('../../../store/backup/changes/index.ts')
     const text = to?.at(-1)
     const restoreTo = text === undefined ? text : pointAt(parseWhen(text), realClock.wallTime())
     return run({ ...given, restore: [backup ?? ''] }, command, { restoreTo })

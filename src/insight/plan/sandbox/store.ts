@@ -1,10 +1,10 @@
 import { SILENT_LOG, type Clock, type MemberNetwork, type Random } from '../../../base/index.ts'
 import { connect, type Client } from '../../../client/index.ts'
-import { MemoryDisk } from '../../../member/disk/memory/index.ts'
-import { MEMBER_DEFAULTS, startMember } from '../../../member/index.ts'
+import { MemoryDisk } from '../../../store/member/disk/memory/index.ts'
+import { MEMBER_DEFAULTS, startMember } from '../../../store/member/index.ts'
 import { sha1 } from '../../../os/index.ts'
 import { localChannel, type RpcChannel } from '../../../rpc/index.ts'
-import { CLUSTER_VERSION, createServices } from '../../../server/index.ts'
+import { CLUSTER_VERSION, createServices } from '../../../store/server/index.ts'
 
 const URL = 'http://sandbox:2380'
 /** A lone member needs no heartbeats, and each would be a step of virtual time. */

@@ -1,4 +1,4 @@
-import { stampsOf, type EtcdDatabaseReader } from '../../../backup/index.ts'
+import { stampsOf, type EtcdDatabaseReader } from '../../../store/snapshot/index.ts'
 import { bytesToLatin1, unlessThrown } from '../../../base/index.ts'
 import { KeyValue } from '../../../client/index.ts'
 import { Lease } from '../../../kube/api/generated/coordination.ts'

@@ -1,6 +1,6 @@
 // A file's checksum does not show that the blobs in it are those that the index says.
 import { isDamage, restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
-import { inScratch } from './scratch.ts'
+import { inScratch } from '../../../store/backup/verify/scratch.ts'
 import { firstLines, type TestRestoreContext } from './volume.ts'
 
 /** Whether the index lists a blob more than once. */

@@ -1,14 +1,14 @@
 // Checks the bytes of the files at a place, without a password: each has its own checksum.
-import { backupsAmong, checksumOf, originOf, owns } from '../../../backup/archive/index.ts'
-import type { BackupOwner, BackupStorage } from '../../../backup/archive/index.ts'
-import { chainStartName, checkChain, hasChain } from '../../../backup/changes/index.ts'
-import { snapshotOfChain } from '../../../backup/changes/index.ts'
+import { backupsAmong, checksumOf, originOf, owns } from '../../../store/backup/archive/index.ts'
+import type { BackupOwner, BackupStorage } from '../../../store/backup/archive/index.ts'
+import { chainStartName, checkChain, hasChain } from '../../../store/backup/changes/index.ts'
+import { snapshotOfChain } from '../../../store/backup/changes/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { ifExists } from '../../../os/index.ts'
 import { checkedAs, FILE_ID, folderIn, folderOf } from './repository-files.ts'
 import { REPOSITORY_FOLDER, WrongHash } from './repository-files.ts'
-import type { DamagedBackupFile } from './ledger.ts'
+import type { DamagedBackupFile } from '../../../store/backup/verify/ledger.ts'
 
 const REPOSITORY_FILE = new RegExp(`^${REPOSITORY_FOLDER}/(\\w+)/(?:\\w\\w/)?([0-9a-f]{64})$`)
 

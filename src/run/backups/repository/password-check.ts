@@ -6,17 +6,17 @@ import {
   listBackups,
   owns,
   readStart,
-} from '../../../backup/archive/index.ts'
+} from '../../../store/backup/archive/index.ts'
 import {
   fitsPassword,
   type BackupStorage,
   type StoreMoment,
-} from '../../../backup/archive/index.ts'
+} from '../../../store/backup/archive/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { idOf, WrongPassword } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { ifExists } from '../../../os/index.ts'
 import { listIds } from './files.ts'
-import { judgePassword, type BackupPasswordResult } from './password-rules.ts'
+import { judgePassword, type BackupPasswordResult } from '../../../store/backup/jobs/password-rules.ts'
 import { folderIn, placeOf } from './repository-files.ts'
 
 /** The files of a place that a password has to open. */

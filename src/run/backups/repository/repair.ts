@@ -7,9 +7,9 @@ import { restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
 import { folderIn, folderOf, placeOf, REPOSITORY_FOLDER } from './repository-files.ts'
 import { checkFile, listBulk, listVital, partsOf } from './files.ts'
-import { changeLedger, readLedger } from './ledger-file.ts'
-import { troubleOf, type VolumeTestRestoreRecord } from './ledger.ts'
-import { inScratch } from './scratch.ts'
+import { changeLedger, readLedger } from '../../../store/backup/verify/ledger-file.ts'
+import { troubleOf, type VolumeTestRestoreRecord } from '../../../store/backup/verify/ledger.ts'
+import { inScratch } from '../../../store/backup/verify/scratch.ts'
 import { firstLines, proveVolume, sizeOf, type TestRestoreContext } from './volume.ts'
 
 /** Beside the repository. Its files are the user's to delete. */

@@ -5,7 +5,7 @@ import {
   openPlace,
   type BackupFileChunks,
   type BackupStorage,
-} from '../../../backup/archive/index.ts'
+} from '../../../store/backup/archive/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 
 /** The repository's folder among the backups. */

@@ -6,8 +6,8 @@ import {
   isS3Url,
   readCredentials,
   readPassword,
-} from '../../../backup/archive/index.ts'
-import { readAll, s3Address, type BackupLocationConfig } from '../../../backup/archive/index.ts'
+} from '../../../store/backup/archive/index.ts'
+import { readAll, s3Address, type BackupLocationConfig } from '../../../store/backup/archive/index.ts'
 import { isTextPassword, parseRecord, passwordText } from '../../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import {

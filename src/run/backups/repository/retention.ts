@@ -1,5 +1,5 @@
 // Which snapshots of a repository stay, and which one a volume counts on. Pure.
-import { originOf, owns, type BackupOwner } from '../../../backup/archive/index.ts'
+import { originOf, owns, type BackupOwner } from '../../../store/backup/archive/index.ts'
 import {
   completeAmong,
   type ResticVolumeSnapshot,
@@ -11,7 +11,7 @@ import {
   stateOfSaved,
   type RestorableVolumeBackup,
 } from '../../../kube/api/objects/volume-backup.ts'
-import { troubleOf, trustedAmong, type BackupVerificationLedger } from './ledger.ts'
+import { troubleOf, trustedAmong, type BackupVerificationLedger } from '../../../store/backup/verify/ledger.ts'
 
 /** What decides which snapshots stay. */
 export interface ResticRetentionInput {

@@ -8,7 +8,7 @@ import {
 } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { checkRestored, SumsError } from '../../../kube/addons/local-volumes/backups/sums.ts'
 import { restoreSparsely } from '../../../kube/addons/local-volumes/restores/restic-restore.ts'
-import { inScratch } from './scratch.ts'
+import { inScratch } from '../../../store/backup/verify/scratch.ts'
 
 /** restic has a line for each file that it could not restore. */
 const LINES_MAX = 2

@@ -1,14 +1,14 @@
 // Tells the cluster what a round has found, so that `status`, the console and the metrics show it.
 import { createHash } from 'node:crypto'
-import type { BackupOwner } from '../../../backup/archive/index.ts'
+import type { BackupOwner } from '../../../store/backup/archive/index.ts'
 import { parseRecord } from '../../../base/index.ts'
 import { ConfigMap } from '../../../kube/api/generated/core.ts'
 import { PROOF_AGE_MS_MAX } from '../../../kube/api/backups/protection.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
 import { concerns } from '../repository/files.ts'
-import { progressOf } from '../repository/ledger.ts'
-import type { VerifyRoundReport } from './round.ts'
+import { progressOf } from '../../../store/backup/verify/ledger.ts'
+import type { VerifyRoundReport } from '../../../store/backup/verify/round.ts'
 
 const RECORD = { namespace: 'kube-system', name: 'keelson-backup-proofs' }
 /** The ledger has all of the damage. */

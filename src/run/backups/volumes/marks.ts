@@ -8,7 +8,7 @@ import { hasJumped, isRecovering, storeRevisionOf } from '../../../kube/api/obje
 import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import type { KubeClientDeps } from '../../../kube/client/deps.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
-import { readLedger } from '../repository/ledger-file.ts'
+import { readLedger } from '../../../store/backup/verify/ledger-file.ts'
 import { placeOf } from '../repository/repository-files.ts'
 import { nextSaved, type ResticRepositoryContents } from '../repository/retention.ts'
 import { factsOfVolume, inferDescent } from './claims.ts'

@@ -8,11 +8,11 @@ import {
   ArchiveError,
   type BackupFileChunks,
   type BackupStorage,
-} from '../../../backup/archive/index.ts'
+} from '../../../store/backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import { ifExists, realClock } from '../../../os/index.ts'
-import { readLedger } from '../repository/ledger-file.ts'
+import { readLedger } from '../../../store/backup/verify/ledger-file.ts'
 import {
   checkedAs,
   FILE_ID,

@@ -6,9 +6,9 @@ import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { descentOf } from '../../../kube/api/objects/lineage/descent.ts'
 import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { listIds } from '../repository/files.ts'
-import { changeLedger } from '../repository/ledger-file.ts'
+import { changeLedger } from '../../../store/backup/verify/ledger-file.ts'
 import { proveRepaired, repairIfNeeded } from '../repository/repair.ts'
-import { defaultScratch } from '../repository/scratch.ts'
+import { defaultScratch } from '../../../store/backup/verify/scratch.ts'
 import {
   askAgent,
   report,

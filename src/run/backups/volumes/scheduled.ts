@@ -1,5 +1,5 @@
-import { listBackups, openPlace } from '../../../backup/archive/index.ts'
-import type { BackupLocationConfig, BackupOwner } from '../../../backup/archive/index.ts'
+import { listBackups, openPlace } from '../../../store/backup/archive/index.ts'
+import type { BackupLocationConfig, BackupOwner } from '../../../store/backup/archive/index.ts'
 import { retry } from '../../../base/index.ts'
 import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'

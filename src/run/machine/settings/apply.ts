@@ -64,7 +64,7 @@ export async function checkMember({
   member,
 }: Pick<MachineRecord, 'dir' | 'member'>): Promise<void> {
   if (member === undefined) return
-  const { checkSettings } = await import('../../member/check-settings.ts')
+  const { checkSettings } = await import('../../../store/process/check-settings.ts')
   await checkSettings((await memberSetup(dir, member)).flags)
 }
 
@@ -72,7 +72,7 @@ export async function checkMember({
 export async function checkBackupAccess({ dir, member, settings }: MachineRecord): Promise<void> {
   const { values } = settings
   if (member === undefined || !(values['backup-to'] || values['backup-password-file'])) return
-  const { checkAccess, locationOf } = await import('../../backups/backup-plan.ts')
+  const { checkAccess, locationOf } = await import('../../../store/backup/jobs/backup-plan.ts')
   const own = await memberBackupSettings(dir, member)
   const access = { location: locationOf(own.backupTo, own), passwordFile: own.backupPasswordFile }
   await checkAccess(access).catch((cause: unknown) => {

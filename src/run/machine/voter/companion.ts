@@ -10,7 +10,7 @@ import {
 import { ApiServerFailover } from '../../../kube/client/http/failover.ts'
 import { realClock, realRandom } from '../../../os/index.ts'
 import { remoteDeps } from '../../control-plane/remote-deps.ts'
-import type { MemberCompanionHost, MemberCompanion } from '../../member/components.ts'
+import type { MemberCompanionHost, MemberCompanion } from '../../../store/process/components.ts'
 import { keepRunning } from '../../../os/supervisor/index.ts'
 import { KEELSON_VERSION } from '../../../os/program/version.ts'
 import { CaRotationFollower } from '../certificates/follower.ts'

@@ -10,6 +10,6 @@ export async function isDataLocked(dataDir: string): Promise<boolean> {
   )
   if (!exists) return false
   // Imported lazily, because few commands need it.
-  const { isMemberLocked } = await import('../../../member/index.ts')
+  const { isMemberLocked } = await import('../../../store/member/index.ts')
   return isMemberLocked(folder)
 }

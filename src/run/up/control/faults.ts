@@ -2,7 +2,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { lookAt, termOf } from './cluster-status.ts'
 import type { UpNodeAction } from './control-socket.ts'
 import type { UpClusterRemoteControl } from './local-members.ts'
-import type { UpMemberWithProcessState } from './member-pid.ts'
+import type { UpMemberWithProcessState } from '../../../store/process/local-cluster/member-pid.ts'
 import { actOnNode, isNodeName, listNodes } from './node-control.ts'
 
 /** After `kill-leader`, the new leader is awaited for about six seconds. */

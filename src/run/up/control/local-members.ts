@@ -5,11 +5,11 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { KeelsonError } from '../../../base/index.ts'
 import { removeLeftovers } from '../lan/leftovers.ts'
 import { ISSUED_USERS_FILE } from '../../layout/issued-users.ts'
-import { readRecord, type UpClusterFile } from '../../local-cluster/index.ts'
+import { readRecord, type UpClusterFile } from '../../../store/process/local-cluster/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from './data-lock.ts'
 import { ask, JsonSocketError, tell } from '../../../rpc/json-socket/index.ts'
-import { findMembers, memberState, type UpMemberWithProcessState } from './member-pid.ts'
+import { findMembers, memberState, type UpMemberWithProcessState } from '../../../store/process/local-cluster/member-pid.ts'
 import { removeNodeFiles } from '../nodes/node-files.ts'
 import {
   LIKE_FILE,

@@ -1,5 +1,5 @@
-import type { ProcessClusterOptions } from '../../local-cluster/index.ts'
-import { BACKUP_SETTINGS } from '../../settings/backups.ts'
+import type { ProcessClusterOptions } from '../../../store/process/local-cluster/index.ts'
+import { BACKUP_SETTINGS } from '../../../store/settings/backups.ts'
 import { changed } from '../../../base/settings/setting.ts'
 import type { UpSettings } from '../../settings/up.ts'
 import { refuseKilledRestore } from './restore-folder.ts'

@@ -4,7 +4,7 @@ import type {
   LocalCluster,
   MemberProcess,
   MemberLaunchOverrides,
-} from '../../../run/local-cluster/index.ts'
+} from '../../../store/process/local-cluster/index.ts'
 import { ignoreFaults, OPERATION_TIMEOUT_MS } from '../../workloads/index.ts'
 import type { ChaosCluster } from '../chaos-cluster.ts'
 import {

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import { freePort } from '../../../os/index.ts'
 import { sendHttp1 } from '../../../rpc/index.ts'
 import { CLOCK_FILE } from './clock-file.ts'
-import type { FailpointName } from '../../../run/member/failpoints/crash-points.ts'
+import type { FailpointName } from '../../../store/process/failpoints/crash-points.ts'
 
 const CLOCK = new URL('./shifted-clock.js', import.meta.url).href
 /** The timeout for setting a failpoint. The member may be down or paused. */

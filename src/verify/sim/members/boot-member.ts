@@ -7,9 +7,9 @@ import {
   type MemberDeps,
   type MemberOptions,
   type RunningMember,
-} from '../../../member/index.ts'
-import { InitialClusterError, MembershipError } from '../../../state/membership/index.ts'
-import { createServices } from '../../../server/index.ts'
+} from '../../../store/member/index.ts'
+import { InitialClusterError, MembershipError } from '../../../store/state/membership/index.ts'
+import { createServices } from '../../../store/server/index.ts'
 import type { SimHost } from '../host.ts'
 import { rpcHandler } from '../network/rpc-server.ts'
 

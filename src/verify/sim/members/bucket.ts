@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
-import { ArchiveError, readAll } from '../../../backup/archive/index.ts'
-import type { BackupFileChunks, BackupFileRange } from '../../../backup/archive/index.ts'
-import type { BackupLocationFile, BackupStorage } from '../../../backup/archive/index.ts'
+import { ArchiveError, readAll } from '../../../store/backup/archive/index.ts'
+import type { BackupFileChunks, BackupFileRange } from '../../../store/backup/archive/index.ts'
+import type { BackupLocationFile, BackupStorage } from '../../../store/backup/archive/index.ts'
 
 /** Stands between a request and the bucket. It may delay or fail it, before or after its effect. */
 export type BucketRequestCarrier = <Result>(effect: () => Result) => Promise<Result>

@@ -1,5 +1,5 @@
-import { NOBODY } from '../../../raft/core/index.ts'
-import { DAMAGES } from '../../../member/disk/memory/index.ts'
+import { NOBODY } from '../../../store/raft/core/index.ts'
+import { DAMAGES } from '../../../store/member/disk/memory/index.ts'
 import { between, chance, pick, shuffled } from '../draw.ts'
 import type { SimMemberCluster } from './cluster.ts'
 import type { SimWorld } from '../world.ts'

@@ -1,7 +1,7 @@
 import { KeelsonError } from '../../../base/index.ts'
 import { RevisionRecorder } from '../../judge/revision-recorder.ts'
 import type { HashKvResponseRecord } from '../../judge/index.ts'
-import type { RunningMember } from '../../../member/index.ts'
+import type { RunningMember } from '../../../store/member/index.ts'
 import type { SimMemberCluster } from './cluster.ts'
 import { StampJudge } from './stamp-judge.ts'
 import type { SimWorld } from '../world.ts'

@@ -10,9 +10,9 @@ import { MemberFaultInjector, type MemberSimFaultOptions } from './faults.ts'
 import { MemberSimWorkload, type SimLoadPlan } from './load.ts'
 import { NARROW_WRITE_WINDOW } from './neighbours.ts'
 import { MemberSimObserver } from './observer.ts'
-import type { RunningMember } from '../../../member/index.ts'
+import type { RunningMember } from '../../../store/member/index.ts'
 import { RpcError } from '../../../rpc/index.ts'
-import { mayRepeat } from '../../../raft/transport/index.ts'
+import { mayRepeat } from '../../../store/raft/transport/index.ts'
 import { createWorld, type SimWorld } from '../world.ts'
 
 /** The options of one run of whole members. Times are virtual milliseconds. */

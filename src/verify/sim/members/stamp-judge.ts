@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/index.ts'
-import { CLOCK_TOLERANCE_MS, type StampRun } from '../../../state/mvcc/index.ts'
+import { CLOCK_TOLERANCE_MS, type StampRun } from '../../../store/state/mvcc/index.ts'
 import { isOk, type OperationRecord } from '../../judge/index.ts'
 import type { MemberSimFaultKind } from './fault-kinds.ts'
 

@@ -1,9 +1,9 @@
 // The contents of a store as text, from a running member and from a snapshot file.
-import type { EtcdDatabaseReader } from '../../../backup/index.ts'
+import type { EtcdDatabaseReader } from '../../../store/snapshot/index.ts'
 import { bytesToLatin1 } from '../../../base/index.ts'
-import type { RunningMember } from '../../../member/index.ts'
+import type { RunningMember } from '../../../store/member/index.ts'
 import type { KeyValue, Permission } from '../../../proto/index.ts'
-import { liveKeys, readKey } from '../../../state/mvcc/index.ts'
+import { liveKeys, readKey } from '../../../store/state/mvcc/index.ts'
 
 /** What a restore must bring back. Equal texts mean equal contents. */
 export interface StoreStateText {

@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from '../../../base/index.ts'
-import { NOBODY } from '../../../raft/core/index.ts'
-import type { Entry, MemberId, RaftStorageWrite } from '../../../raft/core/index.ts'
+import { NOBODY } from '../../../store/raft/core/index.ts'
+import type { Entry, MemberId, RaftStorageWrite } from '../../../store/raft/core/index.ts'
 
 /** The initial log of a new cluster, the same on all members, as etcd bootstraps it. */
 export function bootstrapWrite(ids: readonly MemberId[]): RaftStorageWrite {

@@ -1,5 +1,5 @@
 import { equalBytes } from '../../../base/index.ts'
-import { NOBODY } from '../../../raft/core/index.ts'
+import { NOBODY } from '../../../store/raft/core/index.ts'
 import type {
   ConfState,
   Entry,
@@ -8,7 +8,7 @@ import type {
   RaftStatus,
   SnapshotMeta,
   RaftStorageWrite,
-} from '../../../raft/core/index.ts'
+} from '../../../store/raft/core/index.ts'
 import { expect } from '../sim-failure.ts'
 import type { LogTermView } from './term-view.ts'
 

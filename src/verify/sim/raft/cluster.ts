@@ -1,6 +1,6 @@
 import { EventQueue, assert, seededRandom } from '../../../base/index.ts'
 import type { Random } from '../../../base/index.ts'
-import type { ConfState, MemberId, Message, Raft } from '../../../raft/core/index.ts'
+import type { ConfState, MemberId, Message, Raft } from '../../../store/raft/core/index.ts'
 import { between, chance } from '../draw.ts'
 import type { SimProcessRun } from '../life.ts'
 import { bootstrapWrite } from './bootstrap-write.ts'

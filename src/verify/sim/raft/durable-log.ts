@@ -1,12 +1,12 @@
 import { assert } from '../../../base/index.ts'
-import { NOBODY } from '../../../raft/core/index.ts'
+import { NOBODY } from '../../../store/raft/core/index.ts'
 import type {
   Entry,
   HardState,
   RaftLogReader,
   SnapshotMeta,
   RaftStorageWrite,
-} from '../../../raft/core/index.ts'
+} from '../../../store/raft/core/index.ts'
 
 /** A simulated member's durable log, which survives crashes. */
 export class SimDurableLog implements RaftLogReader {

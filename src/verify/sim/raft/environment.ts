@@ -1,5 +1,5 @@
 import type { Random } from '../../../base/index.ts'
-import type { MemberId, Message, Raft } from '../../../raft/core/index.ts'
+import type { MemberId, Message, Raft } from '../../../store/raft/core/index.ts'
 import type { SimProcessRun } from '../life.ts'
 import type { RaftChecker } from './checker.ts'
 import type { RaftSimProfile } from './profile.ts'

@@ -4,7 +4,7 @@ import type {
   ConfChangeStep,
   MemberId,
   RaftProposal,
-} from '../../../raft/core/index.ts'
+} from '../../../store/raft/core/index.ts'
 import { between, chance, pick } from '../draw.ts'
 import type { SimRaftCluster } from './cluster.ts'
 import type { SimRaftMember } from './member.ts'

@@ -1,5 +1,5 @@
 import { assert, seededRandom } from '../../../base/index.ts'
-import { createRaft } from '../../../raft/core/index.ts'
+import { createRaft } from '../../../store/raft/core/index.ts'
 import type {
   ConfState,
   Entry,
@@ -10,7 +10,7 @@ import type {
   Ready,
   SnapshotMeta,
   RaftStorageWrite,
-} from '../../../raft/core/index.ts'
+} from '../../../store/raft/core/index.ts'
 import { between, chance } from '../draw.ts'
 import { SimDurableLog } from './durable-log.ts'
 import { SimProcessRun } from '../life.ts'

@@ -1,5 +1,5 @@
 import type { Random } from '../../../base/index.ts'
-import type { MemberId, Message } from '../../../raft/core/index.ts'
+import type { MemberId, Message } from '../../../store/raft/core/index.ts'
 import { chance } from '../draw.ts'
 import type { RaftNetworkConditions } from './profile.ts'
 import { SimNetworkTopology } from '../network/topology.ts'

@@ -1,5 +1,5 @@
 import type { Random } from '../../../base/index.ts'
-import type { RaftConfig } from '../../../raft/core/index.ts'
+import type { RaftConfig } from '../../../store/raft/core/index.ts'
 import { between, chance, pick } from '../draw.ts'
 
 /** Virtual time units in a tick of raft. */

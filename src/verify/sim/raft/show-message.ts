@@ -1,5 +1,5 @@
 import { never } from '../../../base/index.ts'
-import type { Entry, Message } from '../../../raft/core/index.ts'
+import type { Entry, Message } from '../../../store/raft/core/index.ts'
 
 /** A message in one line of a trace. */
 export function showMessage(message: Message): string {

@@ -1,5 +1,5 @@
 import type { Random } from '../../../base/index.ts'
-import type { ConfState, Entry, SnapshotMeta } from '../../../raft/core/index.ts'
+import type { ConfState, Entry, SnapshotMeta } from '../../../store/raft/core/index.ts'
 import { between } from '../draw.ts'
 import type { RaftChecker } from './checker.ts'
 

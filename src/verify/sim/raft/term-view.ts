@@ -1,4 +1,4 @@
-import type { RaftStorageWrite } from '../../../raft/core/index.ts'
+import type { RaftStorageWrite } from '../../../store/raft/core/index.ts'
 import type { SimDurableLog } from './durable-log.ts'
 
 /** The terms of a member's log, including writes that are not durable yet. */

@@ -1,6 +1,6 @@
 import type { Random } from '../../../base/index.ts'
-import type { MemoryDiskImage } from '../../../member/disk/memory/index.ts'
-import type { MembershipRequest, RunningMember } from '../../../member/index.ts'
+import type { MemoryDiskImage } from '../../../store/member/disk/memory/index.ts'
+import type { MembershipRequest, RunningMember } from '../../../store/member/index.ts'
 import { between, pick, shuffled } from '../draw.ts'
 import type { SimWorld } from '../world.ts'
 import type { CopyJudge } from './copy-judge.ts'

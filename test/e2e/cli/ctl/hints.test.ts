@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http'
 import { createServer, type AddressInfo, type Server } from 'node:net'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { HINTED_REFUSALS } from '../../../../src/cli/ctl/hints/refusals.ts'
+import { HINTED_REFUSALS } from '../../../../src/store/ctl/hints/refusals.ts'
 import { makeCertificates, type KeyPair } from '../../../harness/certificates.ts'
 import { startKeelson, temporaryDir } from '../../../harness/processes.ts'
 import { keelson } from '../../../harness/run-keelson.ts'
@@ -211,7 +211,7 @@ void test('ctl explains mistakes in its input, and keeps its results', async (t)
 })
 
 void test('each refusal that has a hint is one that a member sends', (t) => {
-  const source = new URL('../../../../../src/server/status.ts', import.meta.url)
+  const source = new URL('../../../../../src/store/server/status.ts', import.meta.url)
   const sent = readFileSync(source, 'utf8')
   t.same(
     HINTED_REFUSALS.filter((text) => !sent.includes(`'${text}'`)),

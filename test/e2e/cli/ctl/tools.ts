@@ -1,7 +1,7 @@
 import { PassThrough, type Readable } from 'node:stream'
 import type { Test } from 'tap'
 import type { Clock } from '../../../../src/base/index.ts'
-import { runCtl, type CtlIo } from '../../../../src/cli/ctl/index.ts'
+import { runCtl, type CtlIo } from '../../../../src/store/ctl/index.ts'
 import { realClock, realRandom } from '../../../../src/os/index.ts'
 import { startProgram } from '../../../harness/processes.ts'
 

@@ -1,4 +1,4 @@
-import { splitWords } from '../../../../src/cli/ctl/args/words.ts'
+import { splitWords } from '../../../../src/store/ctl/args/words.ts'
 import type { Tool } from './tools.ts'
 
 /** One command of a transcript, with the comments before it. */

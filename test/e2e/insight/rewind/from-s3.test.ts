@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { listBackups, openPlace } from '../../../../src/backup/archive/index.ts'
+import { listBackups, openPlace } from '../../../../src/store/backup/archive/index.ts'
 import { ConfigMap, Namespace, Secret } from '../../../../src/kube/api/generated/core.ts'
 import { connectTo } from '../../../harness/index.ts'
 import { temporaryDir } from '../../../harness/processes.ts'

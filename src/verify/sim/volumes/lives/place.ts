@@ -1,17 +1,17 @@
 // A place of backups. The product decides what is pruned, what each volume counts on, and which
 // password fits. restic and the files of the store are models.
-import { backupName, originOf } from '../../../../backup/archive/index.ts'
+import { backupName, originOf } from '../../../../store/backup/archive/index.ts'
 import type { ResticVolumeSnapshot } from '../../../../kube/addons/local-volumes/backups/restic.ts'
 import { PersistentVolumeClaim } from '../../../../kube/api/generated/core.ts'
 import { keyOf } from '../../../../kube/api/objects/resource.ts'
 import {
   judgePassword,
   planPasswordChange,
-} from '../../../../run/backups/repository/password-rules.ts'
+} from '../../../../store/backup/jobs/password-rules.ts'
 import type {
   ResticKeyOwner,
   ResticKeyIdsByPassword,
-} from '../../../../run/backups/repository/password-rules.ts'
+} from '../../../../store/backup/jobs/password-rules.ts'
 import {
   expiredSnapshots,
   type ResticRepositoryContents,

@@ -1,8 +1,0 @@
-import { serveTestCluster } from '../../testing/process/index.ts'
-import { tuneEngineForObjects } from '../../os/supervisor/tune-engine.ts'
-
-/** The child process that `startCluster` starts. It ends with its parent. */
-export function runTestClusterChild(): Promise<never> {
-  tuneEngineForObjects()
-  return serveTestCluster()
-}

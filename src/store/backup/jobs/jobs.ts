@@ -1,0 +1,80 @@
+import type {
+  BackupWriteAndPruneOptions,
+  BackupLocationConfig,
+  StoreMoment,
+  BackupLocationScanResult,
+} from '../archive/index.ts'
+import type { RestoreBackupOptions } from '../../snapshot/index.ts'
+import type { TermStart } from '../../../base/index.ts'
+import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
+import type { ClusterCidrRanges } from '../../../run/layout/ranges.ts'
+import type { ScheduledVerifyResult, ScheduledVerifyRequest } from '../verify/scheduled.ts'
+import type { VolumeBackupMarkRequest, VolumeBackupRequest } from '../../../run/backups/volumes/scheduled.ts'
+
+/** The hidden command that runs one job in a child process. */
+export const BACKUP_JOB_COMMAND = 'backup-job'
+/** The hidden command that writes a leader's changes to the place of its backups. */
+export const CHANGES_JOB_COMMAND = 'backup-changes-job'
+
+/**
+ * The default revision bump, as in etcd's recovery guide. It exceeds the number of revisions
+ * written between a backup and the loss of the cluster.
+ */
+export const BUMP_REVISIONS: number = RESTORE_BUMP
+
+/**
+ * The bump for a restore of `revision`. Clients may have seen the revisions of an earlier restore,
+ * whose backups are in the same place. Whole bumps let members that restore in turn agree.
+ */
+export function bumpPast(highestRevision: number, revision: number): number {
+  const bumpsIn = (of: number): number => Math.floor(of / BUMP_REVISIONS)
+  return BUMP_REVISIONS * (1 + Math.max(bumpsIn(highestRevision) - bumpsIn(revision), 0))
+}
+
+/** What `up` and `init` must know of a backup before they start on it. */
+export interface BackupContentsSummary {
+  /** Whether it has Kubernetes objects. */
+  readonly hasObjects: boolean
+  readonly hasEncryptedObjects: boolean
+  /** The numbers of `up`'s own nodes. */
+  readonly realNodes: number
+  readonly simulatedNodes: number
+  /** The address ranges, if a cluster of `init` has published them without encryption. */
+  readonly ranges?: ClusterCidrRanges | undefined
+  readonly hasEncryptedRanges: boolean
+  /** Whether it seems to be from k3s or kubeadm, and no cluster of `init` has run on it. */
+  readonly isForeign: boolean
+  /** The revision of its last write. */
+  readonly revision: number
+  /** The CAs of its cluster as PEM, unless they are encrypted or not published yet. */
+  readonly ca?: string | undefined
+  /** The cluster's setting `like`. */
+  readonly like?: string | undefined
+}
+
+/** A scheduled backup of the store. */
+export interface StoreBackupRequest extends Omit<BackupWriteAndPruneOptions, 'checkPassword'> {
+  readonly terms: readonly TermStart[]
+  readonly location: BackupLocationConfig
+}
+
+/** The input and the result of each job. `take` also reads a snapshot from its standard input. */
+export interface BackupJobCalls {
+  readonly survey: (input: {
+    readonly location: BackupLocationConfig
+    readonly now: StoreMoment
+    readonly verified: string | undefined
+  }) => Promise<BackupLocationScanResult>
+  /** See `describeOlderBackups`. The id has 16 hexadecimal digits. */
+  readonly older: (input: {
+    readonly location: BackupLocationConfig
+    readonly clusterId: string
+  }) => Promise<string | undefined>
+  readonly take: (input: StoreBackupRequest) => Promise<BackupLocationScanResult>
+  /** The result is the number of volumes that were saved. */
+  readonly volumes: (input: VolumeBackupRequest) => Promise<number>
+  readonly marks: (input: VolumeBackupMarkRequest) => Promise<void>
+  readonly verify: (input: ScheduledVerifyRequest) => Promise<ScheduledVerifyResult>
+  readonly inspect: (input: { readonly file: string }) => Promise<BackupContentsSummary>
+  readonly restore: (input: RestoreBackupOptions) => Promise<{ readonly revision: number }>
+}

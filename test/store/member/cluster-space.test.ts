@@ -1,0 +1,42 @@
+import { test } from 'tap'
+import { aborted, NetworkError } from '../../../src/base/index.ts'
+import type { MemberContext } from '../../../src/store/member/context.ts'
+import { LowDiskSpacePolicy } from '../../../src/store/member/upkeep/cluster-space.ts'
+import { realClock } from '../../../src/os/index.ts'
+
+type Answer = (signal: AbortSignal) => Promise<unknown>
+
+const says =
+  (byte: number): Answer =>
+  async () =>
+    Uint8Array.of(byte)
+const refuses =
+  (peerCode: string): Answer =>
+  () =>
+    Promise.reject(new NetworkError('refused', 'no', { peerCode }))
+
+test('a peer counts as having disk space if it says so or is too old to answer the query', async (t) => {
+  let answer: Answer = aborted
+  const space = new LowDiskSpacePolicy({
+    deps: { clock: realClock },
+    options: { electionMs: 5 },
+    storage: { machine: { confState: { voters: [1n, 2n, 3n] } } },
+    transport: {
+      peers: () => [2n, 3n].map((id) => ({ id, upSince: 0 })),
+      call: (_peer: bigint, _method: string, _body: Uint8Array, signal: AbortSignal) =>
+        answer(signal),
+    },
+  } as unknown as MemberContext)
+  t.equal(await space.othersHaveRoom(), false, 'no answer yet')
+  for (const [given, hasRoom] of [
+    [says(1), true],
+    [says(0), false],
+    [refuses('notLeader'), true],
+    [refuses('stopped'), false],
+  ] as const) {
+    answer = given
+    t.equal(await space.othersHaveRoom(), hasRoom)
+    answer = aborted
+    t.equal(await space.othersHaveRoom(), hasRoom, 'a timeout keeps that answer')
+  }
+})
