@@ -1,22 +1,22 @@
 // What `keelson history` and `keelson rewind` do.
 import { errorText, parseWhen, printable, shellLine, UsageError } from '../base/index.ts'
-import type { ChangeImpactPlan } from '../insight/plan/index.ts'
-import { ApiHistorySource, historyLines, performRewind } from '../insight/rewind/index.ts'
+import type { ChangeImpactPlan } from '../kube/insight/plan/index.ts'
+import { ApiHistorySource, historyLines, performRewind } from '../kube/insight/rewind/index.ts'
 import {
   clusterTime,
   dataLines,
   FILES_STAY,
   planData,
   rewindData,
-} from '../insight/rewind/index.ts'
-import { isNamespace, objectsLeftBehind, type RewindRequest } from '../insight/rewind/index.ts'
-import { prepareRewind, reportLines, writesIn, writesTo } from '../insight/rewind/index.ts'
+} from '../kube/insight/rewind/index.ts'
+import { isNamespace, objectsLeftBehind, type RewindRequest } from '../kube/insight/rewind/index.ts'
+import { prepareRewind, reportLines, writesIn, writesTo } from '../kube/insight/rewind/index.ts'
 import type {
   ObjectHistoryEntry,
   PreparedRewind,
   RewindReport,
   RewindResult,
-} from '../insight/rewind/index.ts'
+} from '../kube/insight/rewind/index.ts'
 import type { ObjectHistorySource } from '../kube/api/history/index.ts'
 import { resolveTarget, type UserNamedObject } from '../kube/client/target.ts'
 import type { KubeTransport } from '../kube/client/transport.ts'
@@ -131,8 +131,8 @@ export async function planOf(
   readonly obstacle?: string | undefined
 }> {
   if (rewind.steps.length === 0 || rewind.report.obstacle !== undefined) return { lines: [] }
-  const { planSections } = await import('../insight/plan/index.ts')
-  const { obstacleIn, planRewind } = await import('../insight/rewind/plan/index.ts')
+  const { planSections } = await import('../kube/insight/plan/index.ts')
+  const { obstacleIn, planRewind } = await import('../kube/insight/rewind/plan/index.ts')
   try {
     const plan = await planRewind(transport, rewind)
     return { plan, lines: [sectionsText(planSections(plan))], obstacle: obstacleIn(plan) }

@@ -5,8 +5,8 @@ import { BACKUP_JOB_COMMAND, CHANGES_JOB_COMMAND } from '../store/backup/jobs/jo
 import { isCtlCommand } from '../store/ctl/ctl-commands.ts'
 import { hasKeyForm, namesKeys } from '../store/ctl/key-forms.ts'
 import { OVERVIEW } from './overview.ts'
-import { CONSOLE_COMMAND } from '../run/console/setup.ts'
-import { CONTROL_PLANE_COMMAND } from '../run/control-plane/messages.ts'
+import { CONSOLE_COMMAND } from '../console/process/setup.ts'
+import { CONTROL_PLANE_COMMAND } from '../kube/control-plane/process/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../run/layout/machine.ts'
 import { DNS_STAND_IN_COMMAND, FAULTS_COMMAND, SOCKET_MAKER_COMMAND } from '../os/program/program-path.ts'
@@ -17,9 +17,9 @@ const EXIT_USAGE = 2
 const CHILDREN = new Map<string, () => Promise<number>>([
   [
     CONTROL_PLANE_COMMAND,
-    async () => (await import('../run/control-plane/child.ts')).runControlPlaneChild(),
+    async () => (await import('../kube/control-plane/process/child.ts')).runControlPlaneChild(),
   ],
-  [CONSOLE_COMMAND, async () => (await import('../run/console/child.ts')).runConsoleChild()],
+  [CONSOLE_COMMAND, async () => (await import('../console/process/child.ts')).runConsoleChild()],
   [BACKUP_JOB_COMMAND, async () => (await import('../store/backup/jobs/job-child.ts')).runJobChild()],
   [
     CHANGES_JOB_COMMAND,

@@ -15,7 +15,7 @@ import {
 } from '../../src/admin/health/judgements.ts'
 import { judgeServers } from '../../src/admin/health/members.ts'
 import { judgeMembers, judgeQuorum } from '../../src/store/health/quorum.ts'
-import { survivalOf } from '../../src/insight/plan/survival/judge.ts'
+import { survivalOf } from '../../src/kube/insight/plan/survival/judge.ts'
 
 const HOUR = 3_600_000
 const NOW = 1000 * HOUR

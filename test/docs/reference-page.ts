@@ -1,7 +1,7 @@
 import { DOCTOR_SETTINGS } from '../../src/run/settings/doctor.ts'
 import { CLUSTER_SETTINGS, CONFIG_KEYS, INIT_SETTINGS } from '../../src/run/settings/machine.ts'
 import { JOIN_SETTINGS } from '../../src/run/settings/machine.ts'
-import { AGENT_SETTINGS } from '../../src/run/settings/node.ts'
+import { AGENT_SETTINGS } from '../../src/kube/settings/node.ts'
 import type { SettingDeclaration, SettingsTable } from '../../src/base/settings/setting.ts'
 import { UP_SETTINGS } from '../../src/run/settings/up.ts'
 

@@ -9,9 +9,9 @@ import { adoptKeys, parseVariables } from '../../src/run/layout/service-environm
 import { checkMemberHere, memberGivenOf, memberSetup } from '../../src/run/machine/member-flags.ts'
 import type { MachineRecord } from '../../src/run/layout/machine.ts'
 import { keepClusterOffProxy } from '../../src/run/machine/settings/apply.ts'
-import { CONTROL_PLANE_SETTINGS } from '../../src/run/settings/control-plane.ts'
+import { CONTROL_PLANE_SETTINGS } from '../../src/kube/settings/control-plane.ts'
 import { INIT_SETTINGS } from '../../src/run/settings/machine.ts'
-import { OBJECT_SERVE_SETTINGS } from '../../src/run/settings/object-serve.ts'
+import { OBJECT_SERVE_SETTINGS } from '../../src/kube/settings/object-serve.ts'
 import {
   givenBy,
   readSettings,

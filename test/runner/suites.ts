@@ -83,9 +83,9 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/client/past/': ['e2e/past/'],
   'src/console/': ['e2e/console/', 'e2e/pods/console'],
   'src/store/embed/': ['e2e/embed/'],
-  'src/insight/plan/': ['e2e/insight/plan/'],
-  'src/insight/rewind/': ['e2e/insight/rewind/', 'e2e/pods/rewind'],
-  'src/insight/why/': ['e2e/pods/why'],
+  'src/kube/insight/plan/': ['e2e/insight/plan/'],
+  'src/kube/insight/rewind/': ['e2e/insight/rewind/', 'e2e/pods/rewind'],
+  'src/kube/insight/why/': ['e2e/pods/why'],
   'src/kube/addons/': ['e2e/proxies/', 'e2e/addons/'],
   'src/kube/addons/local-volumes/': [
     'e2e/volumes/',

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { openNewest } from '../../store/backup/changes/index.ts'
 import { readYaml } from '../../base/yaml/index.ts'
-import { BackupHistorySource } from '../../insight/rewind/backup/index.ts'
+import { BackupHistorySource } from '../../kube/insight/rewind/backup/index.ts'
 import type { ObjectName } from '../../kube/api/objects/resource.ts'
 import { readEncryptionRules } from '../../kube/apiserver/storage/encryption/configuration.ts'
 import type { EncryptionRule } from '../../kube/apiserver/storage/encryption/encryption.ts'

@@ -9,7 +9,7 @@ import { contains, parseClusterCidr, parseSubnet } from '../../kube/network/subn
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import type { JsonObject } from '../../proto/index.ts'
 import type { ClusterCidrRanges } from '../../run/layout/ranges.ts'
-import { K3S } from '../../run/like/index.ts'
+import { K3S } from '../../kube/control-plane/like-k3s/index.ts'
 
 /** The distributions that Keelson can take over. */
 export type TakeoverDistribution = 'k3s' | 'kubeadm'

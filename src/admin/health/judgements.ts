@@ -1,5 +1,5 @@
 // What `keelson status` makes of the facts that it has gathered. Pure.
-import type { MachineLossSurvival } from '../../insight/plan/survival/index.ts'
+import type { MachineLossSurvival } from '../../kube/insight/plan/survival/index.ts'
 import { durationText } from '../../kube/apiserver/tables/cells.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 

@@ -1,7 +1,7 @@
 // `keelson status`: asks the members and the API how the cluster is doing.
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
-import { readSurvival, type MachineLossSurvival } from '../../insight/plan/survival/index.ts'
+import { readSurvival, type MachineLossSurvival } from '../../kube/insight/plan/survival/index.ts'
 import type { ClaimBackupProtection } from '../../kube/api/backups/protection.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import { lastSignOf } from '../../kube/client/heartbeat.ts'

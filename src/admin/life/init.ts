@@ -25,7 +25,7 @@ import {
   withRangesLike,
   type ClusterCidrRanges,
 } from '../../run/layout/ranges.ts'
-import { likenessOf } from '../../run/like/index.ts'
+import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 import { withSettings } from '../../run/machine/settings/apply.ts'
 import {
   NO_SETTINGS,

@@ -18,7 +18,7 @@ import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import { FILES, writeUnfinishedRestore } from '../../run/layout/machine-dir.ts'
 import { urlOf, type MachineRecord } from '../../run/layout/machine.ts'
 import { givenRanges } from '../../run/layout/ranges.ts'
-import { likenessOf } from '../../run/like/index.ts'
+import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 
 /** The steps of a restore, between which `init` checks the member's files. */
 export interface InitRestoreSteps {

@@ -1,5 +1,5 @@
 // The claims' part of `keelson restore namespace`.
-import { claimManifest } from '../../insight/rewind/index.ts'
+import { claimManifest } from '../../kube/insight/rewind/index.ts'
 import { POOLED_PREFIX } from '../../kube/api/objects/local-volumes.ts'
 import { Node, type PersistentVolumeClaim, type Pod } from '../../kube/api/generated/core.ts'
 import { controllerOf } from '../../kube/api/objects/owners.ts'

@@ -1,19 +1,19 @@
 // `keelson restore namespace`: its objects go back to a backup by a rewind, and its files too.
 import { UsageError } from '../../base/index.ts'
-import { ApiHistorySource, FILES_STAY, prepareRewind } from '../../insight/rewind/index.ts'
+import { ApiHistorySource, FILES_STAY, prepareRewind } from '../../kube/insight/rewind/index.ts'
 import {
   reportLines,
   RESTORED_FROM,
   RestoredNamespaceHistory,
   writeSteps,
-} from '../../insight/rewind/index.ts'
-import { linkOwners } from '../../insight/rewind/index.ts'
+} from '../../kube/insight/rewind/index.ts'
+import { linkOwners } from '../../kube/insight/rewind/index.ts'
 import type {
   RewindObjectChange,
   PreparedRewind,
   RewindRequest,
-} from '../../insight/rewind/index.ts'
-import type { RewindReport, RewindWrite } from '../../insight/rewind/index.ts'
+} from '../../kube/insight/rewind/index.ts'
+import type { RewindReport, RewindWrite } from '../../kube/insight/rewind/index.ts'
 import { needsBackup } from '../../kube/api/backups/protection.ts'
 import { Namespace } from '../../kube/api/generated/core.ts'
 import type { PersistentVolumeClaim } from '../../kube/api/generated/core.ts'

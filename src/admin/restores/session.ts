@@ -9,7 +9,7 @@ import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
 import { repositoryAt, withKeyOf } from '../../run/backups/repository/repository.ts'
 import { markListed } from '../../run/backups/volumes/marks.ts'
-import { abortOnSignals } from '../../run/control-plane/remote-deps.ts'
+import { abortOnSignals } from '../../kube/control-plane/process/remote-deps.ts'
 import { commandClient } from '../../run/layout/discovery.ts'
 import {
   openTarget,

@@ -7,7 +7,7 @@ import {
   isDeclared,
   isOwned,
   manifestOf,
-} from '../../insight/rewind/index.ts'
+} from '../../kube/insight/rewind/index.ts'
 import type { ManagedFieldsEntry } from '../../kube/api/generated/meta.ts'
 import { PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
 import { isSameJson, partOf, withFields } from '../../kube/api/json.ts'

@@ -1,6 +1,6 @@
 // The part of the check that needs only a cluster's objects. It changes nothing.
 import { counted, listText } from '../../base/index.ts'
-import { rehearse, type PlanSandboxRunResult } from '../../insight/plan/index.ts'
+import { rehearse, type PlanSandboxRunResult } from '../../kube/insight/plan/index.ts'
 import type { PersistentVolume } from '../../kube/api/generated/core.ts'
 import type { KubeObject } from '../../kube/api/objects/resource.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { unlessThrown } from '../../base/index.ts'
 import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { DROP_IN_DIR } from '../../run/containerd/drop-ins.ts'
-import { K3S } from '../../run/like/index.ts'
+import { K3S } from '../../kube/control-plane/like-k3s/index.ts'
 
 /** Each completes "Keelson does not". The reference's table has a row for each, in these words. */
 export const K3S_OMISSIONS: readonly string[] = [

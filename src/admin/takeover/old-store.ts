@@ -10,7 +10,7 @@ import {
 } from '../../store/snapshot/index.ts'
 import { hostOfUrl } from '../../base/index.ts'
 import { connect, type Client } from '../../client/index.ts'
-import { readEncryptionFile } from '../../run/control-plane/api-security.ts'
+import { readEncryptionFile } from '../../kube/control-plane/process/api-security.ts'
 import { urlOf } from '../../run/layout/machine.ts'
 import { decodeCluster, type DecodedTakeoverObjects } from '../foreign/stored-cluster.ts'
 import type { TakeoverSourceControlPlane, TakeoverDatastoreLocation } from './old-machine.ts'

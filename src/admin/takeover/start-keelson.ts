@@ -9,7 +9,7 @@ import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { makeFolder, realClock, realRandom, replaceFile } from '../../os/index.ts'
 import { prepareMachine } from '../../run/agent/host.ts'
 import { openBackup, restoreLocation } from '../../run/backups/restore.ts'
-import { kubeLog } from '../../run/control-plane/remote-deps.ts'
+import { kubeLog } from '../../kube/control-plane/process/remote-deps.ts'
 import { caHashOf, commandClient } from '../../run/layout/discovery.ts'
 import {
   FILES,

@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { errorText } from '../../base/index.ts'
-import { AGENT_SETTINGS } from '../../run/settings/node.ts'
+import { AGENT_SETTINGS } from '../../kube/settings/node.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
 

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { LINK_MINUTES, type ConsoleLink } from '../../run/console/links.ts'
-import { CONSOLE_PORT } from '../../run/console/loopback.ts'
+import { LINK_MINUTES, type ConsoleLink } from '../../console/process/links.ts'
+import { CONSOLE_PORT } from '../../console/process/loopback.ts'
 import type { ConsoleStoreTarget } from '../../console/server/index.ts'
 import { parseEndpoint } from '../../rpc/index.ts'
 import { processIo, readLogin, readTls, toUrl } from '../../store/ctl/index.ts'
-import { CONSOLE_SOCKET } from '../../run/console/setup.ts'
+import { CONSOLE_SOCKET } from '../../console/process/setup.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
 import { installedDir } from '../../run/layout/installed-dir.ts'
@@ -78,7 +78,7 @@ async function run(flags: ConsoleFlags): Promise<void> {
     }
     return print(await askForLink(flags.dataDir))
   }
-  const { serveConsole } = await import('../../run/console/standalone.ts')
+  const { serveConsole } = await import('../../console/process/standalone.ts')
   const store = endpoints === undefined ? undefined : await readStore(endpoints, flags)
   await serveConsole({ ...flags, store }, async (link) => {
     await print(link)

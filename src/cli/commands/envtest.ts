@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { errorText } from '../../base/index.ts'
 import { splitList } from '../../base/settings/kinds.ts'
-import { KUBE_APISERVER_SETTINGS } from '../../run/settings/kube-apiserver.ts'
+import { KUBE_APISERVER_SETTINGS } from '../../kube/settings/kube-apiserver.ts'
 import { directory } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import { show, type OutputFormatFlag } from '../printer.ts'

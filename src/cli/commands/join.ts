@@ -16,7 +16,7 @@ import {
   type JoinSettings,
 } from '../../run/settings/machine.ts'
 import type { RestorePointChoice } from '../../store/settings/backups.ts'
-import { NODE_SETTINGS } from '../../run/settings/node.ts'
+import { NODE_SETTINGS } from '../../kube/settings/node.ts'
 import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { httpsUrl } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'

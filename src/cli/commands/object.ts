@@ -1,9 +1,9 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { ClusterSelectionFlags } from '../../run/control-plane/remote-deps.ts'
-import { CONTROL_PLANE_SETTINGS } from '../../run/settings/control-plane.ts'
+import type { ClusterSelectionFlags } from '../../kube/control-plane/process/remote-deps.ts'
+import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { readAddress, readNodeName, want } from '../../base/settings/kinds.ts'
-import { OBJECT_SERVE_SETTINGS } from '../../run/settings/object-serve.ts'
+import { OBJECT_SERVE_SETTINGS } from '../../kube/settings/object-serve.ts'
 import { NODES_MAX } from '../../run/settings/up.ts'
 import { between, directory, httpsUrl, parser } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
@@ -12,7 +12,7 @@ import { withSettings } from '../flags/setting-options.ts'
 const PREFIX_LENGTH_MAX = 59
 
 // The actions import what they need, because every command loads this file.
-const clients = () => import('../../run/control-plane/clients.ts')
+const clients = () => import('../../kube/control-plane/process/clients.ts')
 
 /** `keelson object`: the parts of Kubernetes as separate processes. */
 export function objectCommand(): Command {
@@ -33,7 +33,7 @@ function serveCommand(): Command {
     'serve the Kubernetes API over a separate etcd or Keelson cluster',
   )
   return withSettings(command, OBJECT_SERVE_SETTINGS, async (settings) => {
-    await (await import('../../run/control-plane/serve-alone.ts')).serveAlone(settings)
+    await (await import('../../kube/control-plane/process/serve-alone.ts')).serveAlone(settings)
   })
 }
 

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { UsageError } from '../../base/index.ts'
-import type { PlanReportSection } from '../../insight/plan/index.ts'
-import { HAZARDS, refText } from '../../insight/plan/model/index.ts'
+import type { PlanReportSection } from '../../kube/insight/plan/index.ts'
+import { HAZARDS, refText } from '../../kube/insight/plan/model/index.ts'
 import type { ParsedManifest } from '../../kube/client/manifests/parse.ts'
 import { connect, withCluster, type ClusterTargetFlags } from '../flags/cluster.ts'
 import { colors, write, type OutputFormatFlag } from '../printer.ts'
@@ -75,7 +75,7 @@ async function run(flags: PlanCommandFlags): Promise<void> {
     throw new UsageError('choose --markdown or --output json')
   const apply = (await Promise.all(filename.map(manifestsAt))).flat()
   // Imported late, because every command loads this file.
-  const { makePlan, planMarkdown, planSections } = await import('../../insight/plan/index.ts')
+  const { makePlan, planMarkdown, planSections } = await import('../../kube/insight/plan/index.ts')
   const { resolveTarget } = await import('../../kube/client/target.ts')
   const { transport, client, namespace } = await connect(flags)
   const remove = await Promise.all(doomed.map((text) => resolveTarget(client.api, text, namespace)))

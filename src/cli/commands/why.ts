@@ -1,6 +1,6 @@
 import { Command } from 'commander'
 import { printable, UsageError } from '../../base/index.ts'
-import type { WhyExplainOptions, WhyReport } from '../../insight/why/index.ts'
+import type { WhyExplainOptions, WhyReport } from '../../kube/insight/why/index.ts'
 import type { HealthCheckTime } from '../../kube/health/nodes.ts'
 import { connect, withCluster, type ClusterTargetFlags } from '../flags/cluster.ts'
 import { write, type OutputFormatFlag } from '../printer.ts'
@@ -46,7 +46,7 @@ export function whyCommand(): Command {
     .addHelpText('after', HELP)
   return command.action(async (words: readonly string[], flags: WhyCommandFlags) => {
     const report = await answer(words, flags)
-    const { reportLines } = await import('../../insight/why/index.ts')
+    const { reportLines } = await import('../../kube/insight/why/index.ts')
     const isJson = command.optsWithGlobals<OutputFormatFlag>().output === 'json'
     const lines = isJson ? [printable(JSON.stringify(report))] : reportLines(report, Date.now())
     await write(`${lines.join('\n')}\n`)
@@ -59,8 +59,8 @@ async function answer(words: readonly string[], flags: WhyCommandFlags): Promise
     throw new UsageError('pass either KIND/NAME, or --to URL, or both --from and --to without -A')
   }
   // Imported late, because every command loads this file.
-  const why = await import('../../insight/why/index.ts')
-  const { historyOf } = await import('../../insight/rewind/index.ts')
+  const why = await import('../../kube/insight/why/index.ts')
+  const { historyOf } = await import('../../kube/insight/rewind/index.ts')
   const connection = await connect(flags)
   const { client, transport, namespace, named } = connection
   const options: WhyExplainOptions = {

@@ -7,7 +7,7 @@ import { hostOfUrl, UsageError } from '../../base/index.ts'
 import { addressText, familyOf, type IpAddressFamily } from '../../base/net/addresses.ts'
 import { parseClusterCidrs } from '../../kube/network/subnets.ts'
 import { textOrEmpty } from '../../os/index.ts'
-import { NODE_DNS_IP, NODE_DNS_IPV6, type NodeSettings } from '../settings/node.ts'
+import { NODE_DNS_IP, NODE_DNS_IPV6, type NodeSettings } from '../../kube/settings/node.ts'
 import { BRIDGE } from '../../kube/network/pod-network/node-config.ts'
 
 /** The flags of /proc/net/if_inet6 for a temporary, a duplicate and a deprecated address. */

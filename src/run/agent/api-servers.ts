@@ -11,7 +11,7 @@ import {
   kubeLog,
   remoteDeps,
   type RemoteKubeDeps,
-} from '../control-plane/remote-deps.ts'
+} from '../../kube/control-plane/process/remote-deps.ts'
 
 const FILE = 'api-servers'
 const SLICES = { namespace: 'default', labelSelector: 'kubernetes.io/service-name=kubernetes' }

@@ -1,7 +1,7 @@
 // Apart from the agent, since a machine's first process needs this and none of the agent's code.
 import { resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import type { NodeSettings } from '../settings/node.ts'
+import type { NodeSettings } from '../../kube/settings/node.ts'
 
 /** The flags with absolute directories. Throws if they contradict each other. */
 export function checkedFlags<Flags extends NodeSettings>(given: Flags): Flags {

@@ -1,6 +1,6 @@
 import type { EvictionThresholds } from '../../kube/node/upkeep/thresholds.ts'
-import { hardThresholdsOf } from '../like/index.ts'
-import type { NodeSettings } from '../settings/node.ts'
+import { hardThresholdsOf } from '../../kube/control-plane/like-k3s/index.ts'
+import type { NodeSettings } from '../../kube/settings/node.ts'
 import { nodeDnsAddress } from './addresses.ts'
 
 /** The kubelet's `/configz`, with the fields of its configuration that the agent has too. */

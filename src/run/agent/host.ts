@@ -15,8 +15,8 @@ import type { CriRuntimeOptions } from '../../kube/node/cri/parts.ts'
 import { cpuCapacity, diskLevels, memoryLevel, textOf } from '../../kube/node/upkeep/machine.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
-import { hardThresholdsOf } from '../like/index.ts'
-import { ROOT_DIR, type AgentSettings, type NodeSettings } from '../settings/node.ts'
+import { hardThresholdsOf } from '../../kube/control-plane/like-k3s/index.ts'
+import { ROOT_DIR, type AgentSettings, type NodeSettings } from '../../kube/settings/node.ts'
 import { onlyAddress, routedAddress } from './addresses.ts'
 
 /** containerd may be starting together with the agent. */

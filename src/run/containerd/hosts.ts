@@ -1,5 +1,5 @@
 // The `hosts.toml` files from which containerd learns registries' mirrors and CAs. Pure.
-import type { ContainerRuntimeSettings } from '../settings/runtime.ts'
+import type { ContainerRuntimeSettings } from '../../kube/settings/runtime.ts'
 import { table } from './config.ts'
 
 /** containerd's folder for registries that have none of their own. */

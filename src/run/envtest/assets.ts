@@ -2,7 +2,7 @@ import { lstat, mkdir, open, realpath, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { quote } from '../../base/index.ts'
 import { findProgram, hasCode, ifExists } from '../../os/index.ts'
-import { checkChoices } from '../control-plane/check-settings.ts'
+import { checkChoices } from '../../kube/control-plane/process/check-settings.ts'
 import { MAIN } from '../../os/program/program-path.ts'
 import { KUBE_APISERVER_COMMAND } from './index.ts'
 

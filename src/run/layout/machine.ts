@@ -1,6 +1,6 @@
 import { endpointUrl, UsageError } from '../../base/index.ts'
-import type { NodeSettings } from '../settings/node.ts'
-import type { ContainerRuntimeSettings } from '../settings/runtime.ts'
+import type { NodeSettings } from '../../kube/settings/node.ts'
+import type { ContainerRuntimeSettings } from '../../kube/settings/runtime.ts'
 import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { CachedClusterSettings } from '../settings/cluster-values.ts'
 

@@ -1,6 +1,6 @@
 // The ports of a machine.
 import { TUNNELS } from '../../kube/network/pod-network/backends.ts'
-import type { NodeSettings } from '../settings/node.ts'
+import type { NodeSettings } from '../../kube/settings/node.ts'
 import { PORTS, type MachineRecord } from './machine.ts'
 
 /** Those that Keelson may need, which no load balancer gets. */

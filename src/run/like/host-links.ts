@@ -7,8 +7,8 @@ import { errorText, unlessThrown, type Log } from '../../base/index.ts'
 import { K3S_SOCKET } from '../../kube/api/objects/k3s.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { textOrEmpty } from '../../os/index.ts'
-import type { NodeSettings } from '../settings/node.ts'
-import type { DistributionProfile } from './likeness.ts'
+import type { NodeSettings } from '../../kube/settings/node.ts'
+import type { DistributionProfile } from '../../kube/control-plane/like-k3s/likeness.ts'
 
 type HostSymlinkSettings = Pick<NodeSettings, 'rootDir' | 'runtimeEndpoint'>
 

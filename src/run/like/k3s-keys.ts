@@ -6,7 +6,7 @@ import { CONFIG_KEYS } from '../settings/machine.ts'
 import { readSettings } from '../../base/settings/setting.ts'
 import { isProgramKey, programFlag } from './k3s-program-flags.ts'
 import { isSwitch, type K3sValues } from './k3s-sources.ts'
-import { K3S } from './likeness.ts'
+import { K3S } from '../../kube/control-plane/like-k3s/likeness.ts'
 import {
   AS_IT_IS,
   flag,

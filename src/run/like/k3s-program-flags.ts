@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { errorText, UsageError } from '../../base/index.ts'
 import { entryOf } from '../../kube/api/json.ts'
-import { SECURITY_SETTINGS } from '../settings/control-plane.ts'
+import { SECURITY_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { CONFIG_KEYS } from '../settings/machine.ts'
 import { readSettings, type SettingsTable } from '../../base/settings/setting.ts'
 import { flag, guard, harmless, type K3sFlagTranslation } from './translation.ts'

@@ -1,6 +1,6 @@
 // What k3s's registries.yaml becomes. Pure. No error and no reason here may quote a login.
 import { resolve } from 'node:path'
-import { RUNTIME_SETTINGS } from '../settings/runtime.ts'
+import { RUNTIME_SETTINGS } from '../../kube/settings/runtime.ts'
 import { readSettings } from '../../base/settings/setting.ts'
 import { flag, guard, harmless, together, type K3sFlagTranslation } from './translation.ts'
 import { isBlank, isMapping, truthOf, type K3sYamlMapping } from './yaml-file.ts'

@@ -16,7 +16,7 @@ import {
 } from './k3s-settings.ts'
 import { dropInsOf } from './k3s-sources.ts'
 import { overriddenLines, unusedLines } from './k3s-verdict.ts'
-import { K3S } from './likeness.ts'
+import { K3S } from '../../kube/control-plane/like-k3s/likeness.ts'
 
 /** What the files said when they were last read. It has no token and no password. */
 interface SavedK3sSettings {

@@ -1,8 +1,8 @@
 // The settings of `keelson server` with which a machine runs its member.
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { checkChoices, checkRangesAndFiles } from '../control-plane/check-settings.ts'
-import { likenessOf } from '../like/index.ts'
+import { checkChoices, checkRangesAndFiles } from '../../kube/control-plane/process/check-settings.ts'
+import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 import type { BackupSettings } from '../../store/settings/backups.ts'
 import { withDefaults } from '../../store/settings/defaults.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'

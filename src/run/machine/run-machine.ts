@@ -5,7 +5,7 @@ import { LOCAL_DRIVER, POOL_SOURCE_FILE } from '../../kube/addons/local-volumes/
 import { adjustOomScore, RpcChildProcess } from '../../os/index.ts'
 import { NODE_OOM_SCORE } from '../agent/kernel.ts'
 import { configureContainerd, keepContainerd } from '../containerd/own-containerd.ts'
-import { kubeLog } from '../control-plane/remote-deps.ts'
+import { kubeLog } from '../../kube/control-plane/process/remote-deps.ts'
 import { MAIN } from '../../os/program/program-path.ts'
 import { untilSignalled, type ProcessExitCause } from '../../os/supervisor/ending.ts'
 import { keepRunning, LiveSettingValue, Supervisor, task } from '../../os/supervisor/index.ts'

@@ -1,9 +1,9 @@
 import { BACKUP_SETTINGS, type RestorePointChoice } from '../../store/settings/backups.ts'
-import { CONTROL_PLANE_SETTINGS } from './control-plane.ts'
-import { HISTORY_SETTINGS } from './history.ts'
+import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
+import { HISTORY_SETTINGS } from '../../kube/settings/history.ts'
 import { between, directory, named, oneOf, toggle } from '../../base/settings/kinds.ts'
-import { K3S_FILE_SETTINGS } from './like.ts'
-import { AGENT_SETTINGS } from './node.ts'
+import { K3S_FILE_SETTINGS } from '../../kube/settings/like.ts'
+import { AGENT_SETTINGS } from '../../kube/settings/node.ts'
 import { argumentsOf, declare, readSettings, without, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** The largest cluster that Kubernetes supports. */

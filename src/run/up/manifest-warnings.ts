@@ -3,7 +3,7 @@ import { ConfigMap } from '../../kube/api/generated/core.ts'
 import { INVENTORIES, manifestProblemText } from '../../kube/api/objects/reports/manifests.ts'
 import { narrowed } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import { remoteDeps } from '../control-plane/remote-deps.ts'
+import { remoteDeps } from '../../kube/control-plane/process/remote-deps.ts'
 
 const Inventories = narrowed(ConfigMap, INVENTORIES)
 

@@ -4,8 +4,8 @@ import type { ApiListener } from '../../kube/control-plane/listener.ts'
 import { realClock } from '../../os/index.ts'
 import type { LocalCluster } from '../../store/process/local-cluster/index.ts'
 import type { UpKube } from './up-kube.ts'
-import { OneTimeConsoleLinks, type ConsoleLink } from '../console/links.ts'
-import { listenOnDefaultPort, listenOnLoopback } from '../console/loopback.ts'
+import { OneTimeConsoleLinks, type ConsoleLink } from '../../console/process/links.ts'
+import { listenOnDefaultPort, listenOnLoopback } from '../../console/process/loopback.ts'
 
 /** The console of `keelson up`. Its server loads with the first connection. */
 export class UpConsole {

@@ -13,7 +13,7 @@ import {
   withRangesLike,
   type ClusterCidrRanges,
 } from '../layout/ranges.ts'
-import { likenessOf } from '../like/index.ts'
+import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { BRIDGE, LAN_CIDRS, OUTSIDE_CIDR } from './lan/addresses.ts'
 import { RANGES_FILE } from '../layout/node-names.ts'

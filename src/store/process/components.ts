@@ -301,7 +301,7 @@ export async function startComponents(
     await supervisor.start({ name: "the member's companion", start, stop: close })
   }
   if (flags.listenConsoleUrls.length > 0) {
-    const { ownConsole } = await import('../../run/console/member-console.ts')
+    const { ownConsole } = await import('../../console/process/member-console.ts')
     await supervisor.start(ownConsole(flags, { dataDir, keysDir }, log))
   }
 }

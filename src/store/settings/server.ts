@@ -1,5 +1,5 @@
 import { BACKUP_SETTINGS } from './backups.ts'
-import { CONTROL_PLANE_SETTINGS } from '../../run/settings/control-plane.ts'
+import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { MOVE_SETTINGS } from './move.ts'
 import type { ParsedSettings } from '../../base/settings/setting.ts'
 import { STORE_SETTINGS } from './store.ts'

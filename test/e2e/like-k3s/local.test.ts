@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import type { WhyReport } from '../../../src/insight/why/index.ts'
+import type { WhyReport } from '../../../src/kube/insight/why/index.ts'
 import { runProgram } from '../../../src/os/index.ts'
 import {
   writeLocalImage,

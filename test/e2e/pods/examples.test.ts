@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { test } from 'tap'
-import { reportLines, survey } from '../../../src/insight/why/index.ts'
+import { reportLines, survey } from '../../../src/kube/insight/why/index.ts'
 import { Pod } from '../../../src/kube/api/generated/core.ts'
 import { isReady, isTerminal } from '../../../src/kube/api/objects/pods.ts'
 import { EXAMPLE_IMAGES } from './images.ts'

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { FIX_KINDS } from '../../../src/insight/why/index.ts'
+import { FIX_KINDS } from '../../../src/kube/insight/why/index.ts'
 import { PROXY_STAND_IN } from '../addons/proxy-image.ts'
 import { TOOLS_IMAGE } from './images.ts'
 import { clusterFor, needsNodes } from '../../harness/nodes.ts'

@@ -1,7 +1,7 @@
 // One fault at a time on a real API server: `status`, `why` and the metrics must name it alike.
 import { text } from 'node:stream/consumers'
 import t, { test } from 'tap'
-import { clusterFindings, survey, withFindings } from '../../../src/insight/why/index.ts'
+import { clusterFindings, survey, withFindings } from '../../../src/kube/insight/why/index.ts'
 import { Lease } from '../../../src/kube/api/generated/coordination.ts'
 import { ConfigMap, Event, Node } from '../../../src/kube/api/generated/core.ts'
 import { PersistentVolumeClaim } from '../../../src/kube/api/generated/core.ts'

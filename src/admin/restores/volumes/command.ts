@@ -5,7 +5,7 @@ import {
   type ResticVolumeSnapshot,
 } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
-import { abortOnSignals } from '../../../run/control-plane/remote-deps.ts'
+import { abortOnSignals } from '../../../kube/control-plane/process/remote-deps.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../../../run/layout/service-environment.ts'
 import { openCluster } from '../session.ts'
 import { locationOf } from '../../../store/backup/jobs/backup-plan.ts'

@@ -2,7 +2,7 @@
 // k3s.
 import { statSync } from 'node:fs'
 import { counted, listText } from '../../../base/index.ts'
-import { rehearse, type PlanUnappliedManifest } from '../../../insight/plan/index.ts'
+import { rehearse, type PlanUnappliedManifest } from '../../../kube/insight/plan/index.ts'
 import { builtInKinds, groupVersion } from '../../../kube/api/kinds.ts'
 import { notChecked, verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
 import { judgeWorkloads } from '../check-objects.ts'

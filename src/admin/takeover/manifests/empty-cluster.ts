@@ -9,7 +9,7 @@ import { partOf, textIn } from '../../../kube/api/json.ts'
 import { LOCAL_DRIVER } from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
 import { SYSTEM_PRIORITY_CLASSES } from '../../../kube/api/system-priority-classes.ts'
-import { K3S } from '../../../run/like/index.ts'
+import { K3S } from '../../../kube/control-plane/like-k3s/index.ts'
 
 export const NODES = 3
 

@@ -3,7 +3,7 @@ import { isObject, objectsOf, partOf, textIn, textsIn } from '../../../kube/api/
 import { BIND_COMPLETED } from '../../../kube/api/objects/volumes.ts'
 import type { ParsedManifest } from '../../../kube/client/manifests/parse.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { K3S } from '../../../run/like/index.ts'
+import { K3S } from '../../../kube/control-plane/like-k3s/index.ts'
 
 /** Where the kinds that make pods have the pod's spec, below their own. */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {

@@ -103,7 +103,7 @@ export function backupCommand(): Command {
 
 async function backUp(flags: BackupCommandFlags): Promise<void> {
   const cluster = await ownCluster(flags.dataDir)
-  const { abortOnSignals } = await import('../../../run/control-plane/remote-deps.ts')
+  const { abortOnSignals } = await import('../../../kube/control-plane/process/remote-deps.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await (await load()).backUp(cluster, flags, { tell, signal: abortOnSignals() })
   const lines = [
@@ -116,7 +116,7 @@ async function backUp(flags: BackupCommandFlags): Promise<void> {
 
 async function verifyBackups(flags: BackupCommandFlags): Promise<void> {
   const cluster = await findOwnCluster(flags.dataDir)
-  const { abortOnSignals } = await import('../../../run/control-plane/remote-deps.ts')
+  const { abortOnSignals } = await import('../../../kube/control-plane/process/remote-deps.ts')
   const code = await import('../../../admin/backups/verify.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await code.verifyBackups(
@@ -150,7 +150,7 @@ async function verifyBackups(flags: BackupCommandFlags): Promise<void> {
 
 async function changePassword(flags: BackupChangePasswordFlags): Promise<void> {
   const cluster = await findOwnCluster(flags.dataDir)
-  const { abortOnSignals } = await import('../../../run/control-plane/remote-deps.ts')
+  const { abortOnSignals } = await import('../../../kube/control-plane/process/remote-deps.ts')
   const code = await import('../../../admin/backups/change-password.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await code.changePassword(cluster, flags, { tell, signal: abortOnSignals() })

@@ -1,8 +1,8 @@
 // The page's plans, causes and rewinds. Their code loads on first use, since a plan has a whole
 // control plane.
 import { errorText, KeyedLock, unlessAborted } from '../../../base/index.ts'
-import type { ChangeImpactPlan } from '../../../insight/plan/index.ts'
-import type { PreparedRewind, RewindRequest } from '../../../insight/rewind/index.ts'
+import type { ChangeImpactPlan } from '../../../kube/insight/plan/index.ts'
+import type { PreparedRewind, RewindRequest } from '../../../kube/insight/rewind/index.ts'
 import { Secret } from '../../../kube/api/generated/core.ts'
 import { ApiClient, ApiRefusal } from '../../../kube/client/api-client.ts'
 import { discoverKind } from '../../../kube/client/discovery.ts'
@@ -48,7 +48,7 @@ export const INSIGHT_HANDLERS: ConsoleCallHandlers<ConsoleInsightCalls, ConsoleK
   'kube.plan': once((params, context) => plans.hold([''], () => plan(params, context))),
   'kube.why': once(why),
   'kube.survey': once(async ({ namespace, ofStore }, context) => {
-    const { survey, surveyCluster } = await import('../../../insight/why/index.ts')
+    const { survey, surveyCluster } = await import('../../../kube/insight/why/index.ts')
     const scope = namespace === '' ? {} : { namespace: checkName(namespace) }
     const options = { now: context.clock.wallTime(), transport: transportOf(context) }
     const client = clientOf(context)
@@ -72,7 +72,7 @@ export const INSIGHT_HANDLERS: ConsoleCallHandlers<ConsoleInsightCalls, ConsoleK
     return decodeRevision(secret.data?.['release'] ?? '', params)
   }),
   'kube.survival': once(async ({ votes }, context) => {
-    const { readSurvival } = await import('../../../insight/plan/survival/index.ts')
+    const { readSurvival } = await import('../../../kube/insight/plan/survival/index.ts')
     return (await readSurvival(clientOf(context), { votes })).needed
   }),
   'kube.rewindDiff': once(async (params, context) => (await prepare(params, context)).report),
@@ -88,8 +88,8 @@ export const restoreObject: ConsoleActionHandler<'kube.rewind', ConsoleKubeAcces
   return {
     report: { target, changes: [], total: undefined },
     run: explaining(async (tell, signal) => {
-      const { performRewind } = await import('../../../insight/rewind/index.ts')
-      const { obstacleIn } = await import('../../../insight/rewind/plan/index.ts')
+      const { performRewind } = await import('../../../kube/insight/rewind/index.ts')
+      const { obstacleIn } = await import('../../../kube/insight/rewind/plan/index.ts')
       // A plan can stop a rewind, but is not required: it needs more rights, and may fail.
       const planning = plans.hold([''], () => planOf({ rewind: params }, { ...access, signal }))
       const made = await unlessAborted(
@@ -134,7 +134,7 @@ async function plan(
   params: ConsoleCallParams<'kube.plan'>,
   context: InsightCallContext,
 ): Promise<ConsoleCallItem<'kube.plan'>> {
-  const { planSections } = await import('../../../insight/plan/index.ts')
+  const { planSections } = await import('../../../kube/insight/plan/index.ts')
   const made = await planOf(params, context)
   // The page shows the change itself.
   return {
@@ -148,12 +148,12 @@ async function planOf(
   params: ConsoleCallParams<'kube.plan'>,
   context: InsightCallContext,
 ): Promise<ChangeImpactPlan> {
-  const { makePlan } = await import('../../../insight/plan/index.ts')
+  const { makePlan } = await import('../../../kube/insight/plan/index.ts')
   const transport = transportOf(context)
   const options = { signal: AbortSignal.any([context.signal, AbortSignal.timeout(PLAN_MS)]) }
   if ('drain' in params) return makePlan(transport, { drain: [checkName(params.drain)] }, options)
   if ('rewind' in params) {
-    const { planRewind } = await import('../../../insight/rewind/plan/index.ts')
+    const { planRewind } = await import('../../../kube/insight/rewind/plan/index.ts')
     return planRewind(transport, await prepare(params.rewind, context), options)
   }
   const { checked } = await import('../../../kube/client/manifests/parse.ts')
@@ -166,8 +166,8 @@ async function why(
   params: ConsoleCallParams<'kube.why'>,
   context: InsightCallContext,
 ): Promise<ConsoleCallItem<'kube.why'>> {
-  const { explain, reportLines } = await import('../../../insight/why/index.ts')
-  const { historyOf } = await import('../../../insight/rewind/index.ts')
+  const { explain, reportLines } = await import('../../../kube/insight/why/index.ts')
+  const { historyOf } = await import('../../../kube/insight/rewind/index.ts')
   const client = clientOf(context)
   const now = context.clock.wallTime()
   const report = await explain(client, await targetOf(client, params.target), {
@@ -197,7 +197,7 @@ async function prepare(
   params: ConsoleCallParams<'kube.rewindDiff'>,
   context: InsightCallContext,
 ): Promise<PreparedRewind> {
-  const { prepareRewind } = await import('../../../insight/rewind/index.ts')
+  const { prepareRewind } = await import('../../../kube/insight/rewind/index.ts')
   return prepareRewind(await orderOf(params, context))
 }
 

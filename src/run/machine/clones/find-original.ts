@@ -8,7 +8,7 @@ import { accessAt } from '../../../kube/client/http/failover.ts'
 import { hostAddresses, textOrEmpty } from '../../../os/index.ts'
 import { anchorsIn } from '../../../rpc/index.ts'
 import { knownApiServers } from '../../agent/api-servers.ts'
-import type { NodeSettings } from '../../settings/node.ts'
+import type { NodeSettings } from '../../../kube/settings/node.ts'
 import { commandClient } from '../../layout/discovery.ts'
 import {
   FILES,

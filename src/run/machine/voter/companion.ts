@@ -9,7 +9,7 @@ import {
 } from '../../../base/index.ts'
 import { ApiServerFailover } from '../../../kube/client/http/failover.ts'
 import { realClock, realRandom } from '../../../os/index.ts'
-import { remoteDeps } from '../../control-plane/remote-deps.ts'
+import { remoteDeps } from '../../../kube/control-plane/process/remote-deps.ts'
 import type { MemberCompanionHost, MemberCompanion } from '../../../store/process/components.ts'
 import { keepRunning } from '../../../os/supervisor/index.ts'
 import { KEELSON_VERSION } from '../../../os/program/version.ts'

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { LanMachine } from '../lan/machine.ts'
 import type { LocalCluster } from '../../../store/process/local-cluster/index.ts'
-import type { ConsoleLink } from '../../console/links.ts'
+import type { ConsoleLink } from '../../../console/process/links.ts'
 import { serveJson } from '../../../rpc/json-socket/index.ts'
 import type { UpNodeView } from '../../layout/node-names.ts'
 

@@ -8,8 +8,8 @@ import { runNode } from '../../agent/run-agent.ts'
 import { NodeCertificates } from '../../machine/certificates/node-certificates.ts'
 import type { MachineRecord } from '../../layout/machine.ts'
 import { NO_SETTINGS } from '../../settings/cluster-values.ts'
-import type { AgentSettings } from '../../settings/node.ts'
-import { RUNTIME_SETTINGS } from '../../settings/runtime.ts'
+import type { AgentSettings } from '../../../kube/settings/node.ts'
+import { RUNTIME_SETTINGS } from '../../../kube/settings/runtime.ts'
 import { readSettings } from '../../../base/settings/setting.ts'
 
 /**

@@ -1,7 +1,7 @@
 // One change of one key, as lines and as JSON.
 import { counted } from '../../../base/index.ts'
 import type { HistoryPoint, KeyValue } from '../../../client/index.ts'
-import { fieldLines } from '../../../insight/rewind/index.ts'
+import { fieldLines } from '../../../kube/insight/rewind/index.ts'
 import type { GoJsonObject } from '../output/go-json.ts'
 import { leaseText } from '../output/view.ts'
 import { keyText, valueText } from './key-text.ts'

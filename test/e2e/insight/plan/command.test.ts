@@ -6,7 +6,7 @@ import {
   planSections,
   type PlanProposedChange,
   type ChangeImpactPlan,
-} from '../../../../src/insight/plan/index.ts'
+} from '../../../../src/kube/insight/plan/index.ts'
 import { Deployment } from '../../../../src/kube/api/generated/apps.ts'
 import { Service } from '../../../../src/kube/api/generated/core.ts'
 import { httpTransport } from '../../../../src/kube/client/http/http-transport.ts'

@@ -1,4 +1,4 @@
-import type { ChangeImpactPlan } from '../../../../src/insight/plan/index.ts'
+import type { ChangeImpactPlan } from '../../../../src/kube/insight/plan/index.ts'
 import {
   DaemonSet,
   Deployment,

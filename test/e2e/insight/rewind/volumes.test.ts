@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import t, { test, type Test } from 'tap'
 import { INSIGHT_HANDLERS, restoreObject } from '../../../../src/console/server/kube/insight.ts'
-import { prepareRewind } from '../../../../src/insight/rewind/index.ts'
+import { prepareRewind } from '../../../../src/kube/insight/rewind/index.ts'
 import { VolumeSnapshot } from '../../../../src/kube/addons/snapshots/resources.ts'
 import { CustomResourceDefinition } from '../../../../src/kube/api/generated/apiextensions.ts'
 import { StatefulSet } from '../../../../src/kube/api/generated/apps.ts'

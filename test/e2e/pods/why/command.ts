@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { explain, type WhyReport } from '../../../../src/insight/why/index.ts'
+import { explain, type WhyReport } from '../../../../src/kube/insight/why/index.ts'
 import { DaemonSet, StatefulSet } from '../../../../src/kube/api/generated/apps.ts'
 import { Job } from '../../../../src/kube/api/generated/batch.ts'
 import { ConfigMap, Namespace, Secret } from '../../../../src/kube/api/generated/core.ts'

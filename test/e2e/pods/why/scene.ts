@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { historyOf } from '../../../../src/insight/rewind/index.ts'
+import { historyOf } from '../../../../src/kube/insight/rewind/index.ts'
 import {
   ask,
   reportLines,
@@ -7,7 +7,7 @@ import {
   type WhyFixKind,
   type ObjectWriteHistoryReader,
   type WhyReport,
-} from '../../../../src/insight/why/index.ts'
+} from '../../../../src/kube/insight/why/index.ts'
 import { Deployment } from '../../../../src/kube/api/generated/apps.ts'
 import type { Container, PodSpec } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { reportLines } from '../../../../src/insight/why/index.ts'
+import { reportLines } from '../../../../src/kube/insight/why/index.ts'
 import { Namespace } from '../../../../src/kube/api/generated/core.ts'
 import { partOf } from '../../../../src/kube/api/json.ts'
 import { discoverKind } from '../../../../src/kube/client/discovery.ts'

@@ -1,6 +1,6 @@
 // What the control plane decides for local volumes. The simulator covers the nodes' protocol.
 import { test } from 'tap'
-import { chooseSnapshots } from '../../../../src/insight/rewind/data.ts'
+import { chooseSnapshots } from '../../../../src/kube/insight/rewind/data.ts'
 import { placer } from '../../../../src/kube/addons/local-volumes/control/placer.ts'
 import { retention } from '../../../../src/kube/addons/local-volumes/control/retention.ts'
 import {

@@ -1,6 +1,6 @@
 import { SILENT_LOG } from '../../../../src/base/index.ts'
-import { loadApiSecurity } from '../../../../src/run/control-plane/api-security.ts'
-import { SECURITY_SETTINGS } from '../../../../src/run/settings/control-plane.ts'
+import { loadApiSecurity } from '../../../../src/kube/control-plane/process/api-security.ts'
+import { SECURITY_SETTINGS } from '../../../../src/kube/settings/control-plane.ts'
 import { readSettings } from '../../../../src/base/settings/setting.ts'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 // Asks the views of health on a machine, in the way that a user would.
 import { text } from 'node:stream/consumers'
-import type { WhyReport } from '../../../../insight/why/index.ts'
+import type { WhyReport } from '../../../../kube/insight/why/index.ts'
 import type { ApiServerConnectionConfig } from '../../../../kube/client/access.ts'
 import { httpTransport } from '../../../../kube/client/http/http-transport.ts'
 import { isFault, type HealthFinding } from '../../../../kube/health/finding.ts'
