@@ -18,4 +18,4 @@
  * It is imported file by file, so that a command loads only what it runs. Nothing that serves may
  * import it. It parses no command line and prints no results, which is the job of cli/.
  */
-export { findOwnCluster } from './target/index.ts'
+export { findOwnCluster } from '../machines/find-cluster/index.ts'

@@ -14,22 +14,22 @@ import { keyOf } from '../kube/api/objects/resource.ts'
 import { versionText } from '../kube/api/objects/volume-version.ts'
 import { timeText } from '../kube/api/times.ts'
 import { realClock } from '../os/index.ts'
-import { absenceText } from '../admin/restores/agents.ts'
-import * as claims from '../admin/restores/claim.ts'
-import { extractFiles, pathsOf } from '../admin/restores/extract.ts'
-import { keyForNodes } from '../admin/restores/fill.ts'
-import { lookUp, parseClaim } from '../admin/restores/look-up.ts'
-import * as namespaces from '../admin/restores/namespace.ts'
-import type { ClaimRestoreResult } from '../admin/restores/perform.ts'
-import type { ClaimRestorePlan } from '../admin/restores/plan.ts'
-import { hasTime, isNewest, pointText, type RestorePoint } from '../admin/restores/points.ts'
+import { absenceText } from '../machines/restores/claims/agents.ts'
+import * as claims from '../machines/restores/claims/claim.ts'
+import { extractFiles, pathsOf } from '../machines/restores/claims/extract.ts'
+import { keyForNodes } from '../machines/restores/claims/fill.ts'
+import { lookUp, parseClaim } from '../machines/restores/claims/look-up.ts'
+import * as namespaces from '../machines/restores/claims/namespace.ts'
+import type { ClaimRestoreResult } from '../machines/restores/claims/perform.ts'
+import type { ClaimRestorePlan } from '../machines/restores/claims/plan.ts'
+import { hasTime, isNewest, pointText, type RestorePoint } from '../machines/restores/claims/points.ts'
 import {
   openBackups,
   openCluster,
   sessionFor,
   type RestoreAccessFlags,
   type OpenedVolumeBackups,
-} from '../admin/restores/session.ts'
+} from '../machines/restores/claims/session.ts'
 import { confirm } from './confirm.ts'
 import { show, write, type OutputFormatFlag } from './printer.ts'
 import { planOf } from './rewind.ts'

@@ -21,7 +21,7 @@ import type { ObjectHistorySource } from '../kube/api/history/index.ts'
 import { resolveTarget, type UserNamedObject } from '../kube/client/target.ts'
 import type { KubeTransport } from '../kube/client/transport.ts'
 import { realClock } from '../os/index.ts'
-import type { BackupReadFlags } from '../admin/backups/read-past.ts'
+import type { BackupReadFlags } from '../machines/backups/read-past.ts'
 import { sectionsText } from './commands/plan.ts'
 import { confirm } from './confirm.ts'
 import { clusterWords, connect, type ClusterTargetFlags } from './flags/cluster.ts'
@@ -146,7 +146,7 @@ async function backupOf(
   flags: HistorySourceFlags,
 ): Promise<ObjectHistorySource | undefined> {
   if (flags.fromBackup === undefined) return undefined
-  const { readPast } = await import('../admin/backups/read-past.ts')
+  const { readPast } = await import('../machines/backups/read-past.ts')
   return readPast(flags.fromBackup, target, flags, console.error)
 }
 

@@ -8,7 +8,7 @@ import { OVERVIEW } from './overview.ts'
 import { CONSOLE_COMMAND } from '../console/process/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../kube/control-plane/process/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
-import { NODE_COMMAND, STOP_COMMAND } from '../run/layout/machine.ts'
+import { NODE_COMMAND, STOP_COMMAND } from '../machines/layout/machine.ts'
 import { DNS_STAND_IN_COMMAND, FAULTS_COMMAND, SOCKET_MAKER_COMMAND } from '../os/program/program-path.ts'
 
 const EXIT_USAGE = 2
@@ -25,10 +25,10 @@ const CHILDREN = new Map<string, () => Promise<number>>([
     CHANGES_JOB_COMMAND,
     async () => (await import('../store/backup/jobs/changes-child.ts')).runChangesChild(),
   ],
-  [NODE_COMMAND, async () => (await import('../run/machine/joined-node.ts')).runNodeChild()],
+  [NODE_COMMAND, async () => (await import('../machines/process/joined-node.ts')).runNodeChild()],
   [
     DNS_STAND_IN_COMMAND,
-    async () => (await import('../run/agent/dns-stand-in.ts')).runDnsStandIn(),
+    async () => (await import('../machines/agent/dns-stand-in.ts')).runDnsStandIn(),
   ],
   [
     SOCKET_MAKER_COMMAND,
@@ -89,7 +89,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'join' || first === 'init') {
     return (await import('./commands/join.ts')).runJoinCommand(args)
   }
-  if (first === STOP_COMMAND) return (await import('../run/layout/shutdown.ts')).endPodsAtShutdown()
+  if (first === STOP_COMMAND) return (await import('../machines/layout/shutdown.ts')).endPodsAtShutdown()
   if (first === FAULTS_COMMAND) return (await import('./commands/status.ts')).printFaults()
   const { withExamples } = await import('./examples-help.ts')
   if (first === 'sim')

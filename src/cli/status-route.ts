@@ -1,4 +1,4 @@
-import { isUpRunning, ownClusters } from '../admin/target/index.ts'
+import { isUpRunning, ownClusters } from '../machines/find-cluster/index.ts'
 import type { HealthFinding } from '../kube/health/finding.ts'
 
 /** Only the view of health has these. */
@@ -24,7 +24,7 @@ export async function asksForHealth(args: readonly string[]): Promise<boolean> {
 
 /** Until a takeover ends, the machine may run neither its old cluster nor Keelson. */
 export async function unfinishedTakeover(): Promise<HealthFinding | undefined> {
-  const { judgeUnfinished, readJournal } = await import('../admin/takeover/journal.ts')
+  const { judgeUnfinished, readJournal } = await import('../machines/takeover/journal.ts')
   // Only root may read the journal.
   const journal = await readJournal().catch(() => undefined)
   return journal && judgeUnfinished(journal)

@@ -18,7 +18,7 @@ export function agentCommand(): Command {
     const { upMachineDir, kubeconfig } = settings
     // Imported late, because every command loads this file.
     if (upMachineDir === undefined || kubeconfig !== undefined) {
-      return (await import('../../run/agent/run-agent.ts')).runAgent(settings)
+      return (await import('../../machines/agent/run-agent.ts')).runAgent(settings)
     }
     return (await import('../../run/up/nodes/up-agent.ts')).runUpAgent(upMachineDir, settings)
   })

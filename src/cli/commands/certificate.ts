@@ -1,9 +1,9 @@
 import { Command } from 'commander'
 import { printable, UsageError } from '../../base/index.ts'
-import type { RevocationTarget } from '../../admin/access/revoke.ts'
-import type { CertificateRotateFlags } from '../../admin/access/rotate.ts'
-import { ownCluster } from '../../admin/target/index.ts'
-import type { MachineCommandTarget } from '../../admin/target/machine.ts'
+import type { RevocationTarget } from '../../machines/certificates/revoke.ts'
+import type { CertificateRotateFlags } from '../../machines/certificates/rotate.ts'
+import { ownCluster } from '../../machines/find-cluster/index.ts'
+import type { MachineCommandTarget } from '../../machines/find-cluster/machine.ts'
 import { changesOwnCluster, withMachineTarget } from '../flags/cluster.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
 import { duration } from '../flags/read-argument.ts'
@@ -57,7 +57,7 @@ export function certificateCommand(): Command {
 async function listCertificates(
   flags: { readonly dataDir?: string } & OutputFormatFlag,
 ): Promise<void> {
-  const { listCertificates: list } = await import('../../run/machine/certificates/files.ts')
+  const { listCertificates: list } = await import('../../machines/certificates/files.ts')
   const json = await list(flags.dataDir ?? (await ownCluster()).dir)
   const rows = json.certificates.map(({ file, subject, issuer, expires }) => {
     const days = Math.floor((Date.parse(expires) - Date.now()) / DAY_MS)
@@ -78,7 +78,7 @@ async function revokeCertificate(
   const what: RevocationTarget | undefined = file ? { file } : user ? { user, force } : undefined
   if (what === undefined || (file && user))
     throw new UsageError('pass either a file or --user, to say which certificates to revoke')
-  const { revoke } = await import('../../admin/access/revoke.ts')
+  const { revoke } = await import('../../machines/certificates/revoke.ts')
   const json = await revoke(what, flags, (text) => console.error(`warning: ${printable(text)}`))
   if ('serial' in json && json.name === 'admin') console.error(EARLIER_ADMINS)
   const which = 'serial' in json ? `the certificate ${json.serial}` : 'all present certificates'
@@ -87,7 +87,7 @@ async function revokeCertificate(
 }
 
 async function listRevocations(flags: MachineCommandTarget & OutputFormatFlag): Promise<void> {
-  const { listRevocations: list } = await import('../../admin/access/revoke.ts')
+  const { listRevocations: list } = await import('../../machines/certificates/revoke.ts')
   const revocations = await list(flags)
   const rows = revocations.map((one) => {
     return [one.kind, one.name, one.time, 'serial' in one ? one.serial : 'all'].map(printable)
@@ -100,7 +100,7 @@ async function listRevocations(flags: MachineCommandTarget & OutputFormatFlag): 
 }
 
 async function rotateKeys(flags: CertificateRotateFlags & OutputFormatFlag): Promise<void> {
-  const { rotate } = await import('../../admin/access/rotate.ts')
+  const { rotate } = await import('../../machines/certificates/rotate.ts')
   const json = await rotate(flags, (progress) => {
     console.error(progress.split('\n').map(printable).join('\n'))
   })

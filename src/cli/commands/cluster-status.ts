@@ -1,6 +1,6 @@
 import { printable, showId } from '../../base/index.ts'
 import type { UpMemberWithStatus } from '../../run/up/control/cluster-status.ts'
-import type { UpNodeView } from '../../run/layout/node-names.ts'
+import type { UpNodeView } from '../../machines/layout/node-names.ts'
 import { roleText } from '../../store/ctl/index.ts'
 import { colors, type CommandResultView } from '../printer.ts'
 

@@ -9,8 +9,8 @@ import { processIo, readLogin, readTls, toUrl } from '../../store/ctl/index.ts'
 import { CONSOLE_SOCKET } from '../../console/process/setup.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
-import { installedDir } from '../../run/layout/installed-dir.ts'
-import { MEMBER_FILES, refuseVoteOnly } from '../../run/layout/machine.ts'
+import { installedDir } from '../../machines/layout/installed-dir.ts'
+import { MEMBER_FILES, refuseVoteOnly } from '../../machines/layout/machine.ts'
 import { CONTROL_SOCKET } from '../../run/up/control/control-socket.ts'
 import { show, type CliOutputFormat } from '../printer.ts'
 
@@ -103,7 +103,7 @@ async function askForLink(given: string | undefined): Promise<ConsoleLink> {
     if (reply !== undefined) return reply.result as ConsoleLink
   }
   if (isMember) {
-    const { readMemberRecord } = await import('../../run/layout/machine-dir.ts')
+    const { readMemberRecord } = await import('../../machines/layout/machine-dir.ts')
     refuseVoteOnly(await readMemberRecord(machineDir))
   }
   const advice = 'pass --data-dir, or --endpoints or --kubeconfig to serve a separate console'

@@ -48,7 +48,7 @@ async function targetFlags(args: readonly string[]): Promise<readonly string[]> 
     )
   if (isAimed || isOffline) return []
   const { machineStoreFlags, noteStoppedUp, upEndpoints } =
-    await import('../../admin/target/store-flags.ts')
+    await import('../../machines/find-cluster/store-flags.ts')
   const ofMachine = ON_MACHINE.includes(args[0] ?? '') ? await machineStoreFlags() : []
   const endpoints = await upEndpoints()
   if (endpoints.length + ofMachine.length === 0) noteStoppedUp()
@@ -60,7 +60,7 @@ async function targetFlags(args: readonly string[]): Promise<readonly string[]> 
     }
     return [ofUp]
   }
-  const { ambiguity } = await import('../../admin/target/choice.ts')
+  const { ambiguity } = await import('../../machines/find-cluster/choice.ts')
   throw ambiguity([
     [[ofUp], 'the cluster of keelson up'],
     [ofMachine, "this machine's cluster"],

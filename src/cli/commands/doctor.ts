@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { DOCTOR_SETTINGS } from '../../run/settings/doctor.ts'
+import { DOCTOR_SETTINGS } from '../../machines/settings/doctor.ts'
 import { showFindings } from '../findings.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import type { OutputFormatFlag } from '../printer.ts'
@@ -21,7 +21,7 @@ export function doctorCommand(): Command {
     )
   return withSettings(command, DOCTOR_SETTINGS, async (settings) => {
     // Imported late, because every command loads this file.
-    const { runDoctor } = await import('../../admin/doctor/run-doctor.ts')
+    const { runDoctor } = await import('../../machines/doctor/run-doctor.ts')
     const { output } = command.optsWithGlobals<OutputFormatFlag>()
     const diagnosis = await runDoctor(settings, console.error)
     if (output !== 'json') console.error(HEADINGS[diagnosis.subject])

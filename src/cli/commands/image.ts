@@ -4,9 +4,9 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import { bytesText } from '../../base/index.ts'
 import { parseImageReference } from '../../kube/api/objects/image-reference.ts'
 import type { ImageStore } from '../../kube/addons/images/store.ts'
-import type { ContainerdImageName, ContainerdImageStore } from '../../run/containerd/images.ts'
+import type { ContainerdImageName, ContainerdImageStore } from '../../machines/containerd/images.ts'
 import { showProgress } from '../../store/ctl/output/progress.ts'
-import { UP_DIR } from '../../run/layout/installed-dir.ts'
+import { UP_DIR } from '../../machines/layout/installed-dir.ts'
 import { directory } from '../flags/read-argument.ts'
 import { show, write, type CliOutputFormat, type CommandResultView } from '../printer.ts'
 
@@ -134,7 +134,7 @@ async function remove(names: readonly string[], flags: ImageCommandFlags): Promi
 async function openMachine({
   dataDir,
 }: ImageCommandFlags): Promise<ContainerdImageStore | undefined> {
-  return (await import('../../run/machine/machine-images.ts')).machineImages(dataDir)
+  return (await import('../../machines/process/machine-images.ts')).machineImages(dataDir)
 }
 
 function report(

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText, printable, UsageError } from '../../base/index.ts'
-import type { SystemdInstallFlagExtras } from '../../admin/life/prepare.ts'
+import type { SystemdInstallFlagExtras } from '../../machines/init-and-join/prepare.ts'
 import { splitToken } from '../../kube/api/objects/credentials/bootstrap-token.ts'
-import type { MachineRecord } from '../../run/layout/machine.ts'
-import { CONFIG_FILE } from '../../run/settings/machine-paths.ts'
-import type { PreparedMachine } from '../../run/machine/open-machine.ts'
+import type { MachineRecord } from '../../machines/layout/machine.ts'
+import { CONFIG_FILE } from '../../machines/settings/machine-paths.ts'
+import type { PreparedMachine } from '../../machines/process/open-machine.ts'
 import {
   CONFIG_KEYS,
   INIT_SETTINGS,
@@ -14,7 +14,7 @@ import {
   MEMBER_MACHINE_SETTINGS,
   type MachineSettings,
   type JoinSettings,
-} from '../../run/settings/machine.ts'
+} from '../../machines/settings/machine.ts'
 import type { RestorePointChoice } from '../../store/settings/backups.ts'
 import { NODE_SETTINGS } from '../../kube/settings/node.ts'
 import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
@@ -68,14 +68,14 @@ export async function init(
     const file = line.config ?? CONFIG_FILE
     throw new UsageError(`${file}: ${stray} is a key of keelson join; ${advice}`)
   }
-  const { prepareInit } = await import('../../admin/life/init.ts')
-  const { withLike } = await import('../../admin/life/like.ts')
+  const { prepareInit } = await import('../../machines/init-and-join/init.ts')
+  const { withLike } = await import('../../machines/like-k3s/cluster-likeness.ts')
   const read = readSettings(INIT_SETTINGS, await withLike(given, console.error))
   const flags = { ...read, restoreTo: line.restoreTo }
   const prepare = (more: SystemdInstallFlagExtras): Promise<PreparedMachine> =>
     prepareInit({ ...flags, ...more })
   if (flags.restore === undefined) return launch('init', line, prepare)
-  const { finishRestore } = await import('../../admin/life/finish-restore.ts')
+  const { finishRestore } = await import('../../machines/restores/cluster/finish-restore.ts')
   const finish = {
     // A running member is in its own directory.
     flags: {
@@ -87,7 +87,7 @@ export async function init(
     tell: (text: string) => console.error(printable(text)),
   }
   if (wantsVolumes) {
-    const { checkVolumesPassword } = await import('../../admin/backups/restore-password.ts')
+    const { checkVolumesPassword } = await import('../../machines/backups/restore-password.ts')
     await checkVolumesPassword(flags)
   }
   await launch('init', line, prepare, async (machine) => {
@@ -110,8 +110,8 @@ export function joinCommand(): Command {
     const server = checkJoin(own)
     // Before the member's code is loaded, which would grow the heap for good.
     if (own.voteOnly) (await import('../../os/supervisor/tune-engine.ts')).tuneEngineForSize()
-    const { prepareJoin } = await import('../../admin/life/join.ts')
-    const { withLike } = await import('../../admin/life/like.ts')
+    const { prepareJoin } = await import('../../machines/init-and-join/join.ts')
+    const { withLike } = await import('../../machines/like-k3s/cluster-likeness.ts')
     const flags = readSettings(JOIN_SETTINGS, await withLike(own.given, console.error))
     await launch('join', line, (more) => prepareJoin(server, { ...flags, ...more }))
   })
@@ -131,7 +131,7 @@ async function upgrade({
   force,
   output,
 }: OutputFormatFlag & { readonly force?: boolean }): Promise<void> {
-  const { upgrade: run } = await import('../../admin/life/upgrade.ts')
+  const { upgrade: run } = await import('../../machines/upgrade/upgrade.ts')
   const json = await run(force ?? false, console.error)
   const role = json.voteOnly ? 'member' : 'node'
   const done = `the ${role} ${json.node} is ready with Keelson ${json.version}`
@@ -148,7 +148,7 @@ async function withConfig(
     if (config === undefined || install) return given
     throw new UsageError(`there is no config file ${path}`)
   }
-  const { readMachineConfig } = await import('../../run/settings/machine-config.ts')
+  const { readMachineConfig } = await import('../../machines/settings/machine-config.ts')
   return { ...(await readMachineConfig(path, CONFIG_KEYS)), ...given }
 }
 
@@ -160,12 +160,12 @@ async function launch(
   finish?: (machine: MachineRecord) => Promise<object>,
 ): Promise<void> {
   if (!isInstall) {
-    const { runMachine } = await import('../../run/machine/run-machine.ts')
+    const { runMachine } = await import('../../machines/process/run-machine.ts')
     const prepared = await prepareWith({})
     finish?.(prepared.machine).catch((error: unknown) => console.error(printable(errorText(error))))
     return runMachine(prepared)
   }
-  const { install } = await import('../../admin/life/install.ts')
+  const { install } = await import('../../machines/init-and-join/install.ts')
   let prepared: PreparedMachine | undefined
   const prepare = async (
     stopService: SystemdInstallFlagExtras['stopService'],

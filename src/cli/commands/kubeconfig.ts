@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { Command, InvalidArgumentError } from 'commander'
-import { findOwnCluster } from '../../admin/target/index.ts'
-import { UP_DIR } from '../../run/layout/installed-dir.ts'
+import { findOwnCluster } from '../../machines/find-cluster/index.ts'
+import { UP_DIR } from '../../machines/layout/installed-dir.ts'
 import { between, directory, httpsUrl } from '../flags/read-argument.ts'
 
 const DAYS_MAX = 3650
@@ -62,7 +62,7 @@ async function write(flags: KubeconfigCommandFlags): Promise<void> {
   }
   if (file !== undefined && existsSync(file)) throw new Error(`${file} exists; remove it first`)
   const dataDir = flags.dataDir ?? (await findOwnCluster())?.dir ?? UP_DIR
-  const { issueForUser } = await import('../../admin/access/kubeconfigs.ts')
+  const { issueForUser } = await import('../../machines/certificates/kubeconfigs.ts')
   const text = await issueForUser({ name, groups, days }, { ...flags, dataDir })
   if (groups.includes('system:masters')) {
     console.error('warning: system:masters may do everything, and no binding can take that away')

@@ -4,10 +4,10 @@ import { Command } from 'commander'
 import { errorText, printable } from '../../base/index.ts'
 import { findProgram } from '../../os/index.ts'
 import { runInForeground } from '../../os/program/foreground.ts'
-import { ownCluster } from '../../admin/target/index.ts'
+import { ownCluster } from '../../machines/find-cluster/index.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
-import { refuseVoteOnly } from '../../run/layout/machine.ts'
+import { refuseVoteOnly } from '../../machines/layout/machine.ts'
 
 /** Runs `keelson kubectl` on a parser of its own, which leaves kubectl's flags to kubectl. */
 export function runKubectlCommand(args: readonly string[]): Promise<number> {
@@ -49,7 +49,7 @@ async function ownKubeconfig(dataDir: string | undefined): Promise<string> {
   if (existsSync(kubeconfig)) return kubeconfig
   if (kind === 'node')
     throw new Error('this machine is only a node; run this on a member (a control-plane machine)')
-  const { readMemberRecord } = await import('../../run/layout/machine-dir.ts')
+  const { readMemberRecord } = await import('../../machines/layout/machine-dir.ts')
   refuseVoteOnly(await readMemberRecord(dir))
   throw new Error(`the cluster in ${dir} has no Kubernetes API, or has never started`)
 }

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { MachineRemoveFlags } from '../../admin/machines/remove.ts'
-import type { MachineCommandTarget } from '../../admin/target/machine.ts'
+import type { MachineRemoveFlags } from '../../machines/removal/remove.ts'
+import type { MachineCommandTarget } from '../../machines/find-cluster/machine.ts'
 import { confirmLosses } from '../confirm.ts'
 import { changesOwnCluster, withMachineTarget } from '../flags/cluster.ts'
 import { duration } from '../flags/read-argument.ts'
@@ -47,7 +47,7 @@ async function releaseHosts(
   hosts: readonly string[],
   flags: MachineCommandTarget & OutputFormatFlag,
 ): Promise<void> {
-  const { releaseHosts: release } = await import('../../admin/machines/release.ts')
+  const { releaseHosts: release } = await import('../../machines/removal/release.ts')
   const released = await release(hosts, flags)
   const rows = released.map((host) => [
     `released ${printable(host)}; a node can now get a serving certificate for it`,
@@ -57,7 +57,7 @@ async function releaseHosts(
 }
 
 async function listMachines(flags: MachineCommandTarget & OutputFormatFlag): Promise<void> {
-  const { listMachines: list } = await import('../../admin/machines/list.ts')
+  const { listMachines: list } = await import('../../machines/status/list-machines.ts')
   const { machines, problem } = await list(flags)
   const head = ['name', 'address', 'role', 'state', 'version', 'keelson']
   const rows = machines.map(({ name, address, role, state, version, keelsonVersion }) =>
@@ -76,7 +76,7 @@ async function removeMachine(
   name: string,
   flags: MachineRemoveFlags & OutputFormatFlag & { readonly yes?: boolean },
 ): Promise<void> {
-  const { planRemoval } = await import('../../admin/machines/remove.ts')
+  const { planRemoval } = await import('../../machines/removal/remove.ts')
   const removal = await planRemoval(name, flags)
   const losses = [...removal.losses]
   if (losses.length > 0 && removal.volumes.length > 0)

@@ -100,7 +100,7 @@ function nodeKubeconfigCommand(): Command {
     .requiredOption('--object-keys-dir <dir>', "directory of the API server's CA", directory)
     .action(async (flags: Record<'node' | 'address' | 'server' | 'objectKeysDir', string>) => {
       const { node: name, address, server, objectKeysDir: keysDir } = flags
-      const { issueForNode } = await import('../../admin/access/kubeconfigs.ts')
+      const { issueForNode } = await import('../../machines/certificates/kubeconfigs.ts')
       process.stdout.write(await issueForNode({ keysDir, server, name, address }))
     })
 }

@@ -28,12 +28,12 @@ export function resetCommand(): Command {
 }
 
 async function run({ dataDir, config, yes = false, output }: ResetCommandFlags): Promise<void> {
-  const { planReset, reset } = await import('../../admin/life/reset.ts')
+  const { planReset, reset } = await import('../../machines/removal/reset.ts')
   const plan = await planReset({
     ...(dataDir !== undefined && { 'data-dir': [dataDir] }),
     ...(config !== undefined && { config: [config] }),
   })
-  const { forgetTakeover, pastTakeoverOf } = await import('../../admin/takeover/forget.ts')
+  const { forgetTakeover, pastTakeoverOf } = await import('../../machines/takeover/forget.ts')
   const past = await pastTakeoverOf(plan?.dir)
   if (plan !== undefined) {
     const advice = plan.isClone

@@ -1,13 +1,13 @@
 import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
-import type { MachineWithStaleSettings } from '../../admin/machines/settings.ts'
+import type { MachineWithStaleSettings } from '../../machines/settings/command.ts'
 import { changesOwnCluster, onMemberMachine } from '../flags/cluster.ts'
 import { show, type OutputFormatFlag } from '../printer.ts'
 
 type SettingsCommandFlags = OutputFormatFlag & { readonly dataDir: string }
 
 /** Imported late, because every command loads this file. */
-const code = () => import('../../admin/machines/settings.ts')
+const code = () => import('../../machines/settings/command.ts')
 
 /** `keelson settings`: what all machines of a cluster follow. */
 export function settingsCommand(): Command {

@@ -5,7 +5,7 @@ import {
   findOwnCluster,
   ownCluster,
   type LocalKeelsonInstallation,
-} from '../../admin/target/index.ts'
+} from '../../machines/find-cluster/index.ts'
 import { reportJson } from '../../store/ctl/index.ts'
 import { showFindings } from '../findings.ts'
 import { withClusterDir } from '../flags/machine-dir.ts'
@@ -39,7 +39,7 @@ export function statusCommand(): Command {
 
 /** Serves the console of the machine whose directory is the working directory. */
 export async function printFaults(): Promise<number> {
-  const { readFaults } = await import('../../admin/health/status.ts')
+  const { readFaults } = await import('../../machines/status/status.ts')
   await write(JSON.stringify(await readFaults(await ownCluster('.'))))
   return 0
 }
@@ -52,7 +52,7 @@ async function showStatus(flags: StatusCommandFlags): Promise<void> {
   const cluster = await ownCluster(flags.dataDir)
   if (flags.output !== 'json') nameCluster(cluster)
   // Imported late, because every command loads this file.
-  const { readHealth } = await import('../../admin/health/status.ts')
+  const { readHealth } = await import('../../machines/status/status.ts')
   const { findings, members, nodes, survives = null, claims = null } = await readHealth(cluster)
   const report = {
     dataDir: cluster.dir,

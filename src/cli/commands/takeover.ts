@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander'
 import { printable, UsageError } from '../../base/index.ts'
 import type { HealthFinding } from '../../kube/health/finding.ts'
-import { INIT_SETTINGS } from '../../run/settings/machine.ts'
+import { INIT_SETTINGS } from '../../machines/settings/machine.ts'
 import { without, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { confirm } from '../confirm.ts'
 import { findingLines, showFindings } from '../findings.ts'
@@ -94,17 +94,17 @@ async function check(
     throw new UsageError('--context needs --kubeconfig')
   }
   if ((kubeconfig ?? folder ?? filename) === undefined) {
-    const { checkMachine } = await import('../../admin/takeover/check-machine.ts')
+    const { checkMachine } = await import('../../machines/takeover/check-machine.ts')
     return (await checkMachine({ given, adopted })).findings
   }
   const [stray] = Object.keys(given)
   if (stray !== undefined)
     throw new UsageError(`--${stray} applies only to a check of this machine`)
   if (filename !== undefined) {
-    const { checkManifests } = await import('../../admin/takeover/manifests/check.ts')
+    const { checkManifests } = await import('../../machines/takeover/manifests/check.ts')
     return checkManifests(filename)
   }
-  const elsewhere = await import('../../admin/takeover/check-elsewhere.ts')
+  const elsewhere = await import('../../machines/takeover/check-elsewhere.ts')
   if (folder !== undefined) return elsewhere.checkFolder(folder, adopted)
   return elsewhere.checkApi((await connect({ kubeconfig, context })).transport, adopted)
 }
@@ -119,7 +119,7 @@ function startCommand(): Command {
   const given = addMachineFlags(command)
   return command.action(async () => {
     const flags = command.optsWithGlobals<TakeoverFlags>()
-    const { takeOver } = await import('../../admin/takeover/take-over.ts')
+    const { takeOver } = await import('../../machines/takeover/take-over.ts')
     let check: readonly HealthFinding[] = []
     const findings = await takeOver({
       given,
@@ -146,7 +146,7 @@ function backCommand(): Command {
     .option('--force', "go back even if a volume's files are no longer on this machine")
   return command.action(async () => {
     const flags = command.optsWithGlobals<TakeoverFlags>()
-    const { goBack } = await import('../../admin/takeover/go-back.ts')
+    const { goBack } = await import('../../machines/takeover/go-back.ts')
     const result = await goBack({
       isForced: flags.force ?? false,
       timeoutMs: flags.timeout ?? TIMEOUT_MS,

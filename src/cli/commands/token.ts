@@ -3,8 +3,8 @@ import { printable } from '../../base/index.ts'
 import { show, type OutputFormatFlag } from '../printer.ts'
 import { duration, httpsUrl } from '../flags/read-argument.ts'
 import { withMachineTarget } from '../flags/cluster.ts'
-import type { MachineCommandTarget } from '../../admin/target/machine.ts'
-import type * as Tokens from '../../admin/access/tokens.ts'
+import type { MachineCommandTarget } from '../../machines/find-cluster/machine.ts'
+import type * as Tokens from '../../machines/init-and-join/tokens.ts'
 
 /** `keelson token`: the bootstrap tokens with which machines join. */
 export function tokenCommand(): Command {
@@ -73,7 +73,7 @@ function subcommand(name: string, description: string, purpose = { writes: true 
 
 /** Imported late, because every command loads this file. */
 function load(): Promise<typeof Tokens> {
-  return import('../../admin/access/tokens.ts')
+  return import('../../machines/init-and-join/tokens.ts')
 }
 
 function node(text: string): string {

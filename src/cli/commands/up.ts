@@ -30,12 +30,12 @@ export async function up(
     settings.json || output === 'json',
   )
   const restoreVolumes: RestoreVolumes = async (objects, signal) => {
-    const { restoreUpVolumes } = await import('../../admin/restores/volumes/up-volumes.ts')
+    const { restoreUpVolumes } = await import('../../local/up/restore/up-volumes.ts')
     await restoreUpVolumes(settings, objects, (text) => screen.warn(text), signal)
   }
   const hasVolumes = wantsVolumes && settings.backupPasswordFile !== ''
   if (hasVolumes) {
-    const { checkVolumesPassword } = await import('../../admin/backups/restore-password.ts')
+    const { checkVolumesPassword } = await import('../../machines/backups/restore-password.ts')
     await checkVolumesPassword(settings)
   }
   process.exitCode = await runUp(settings, screen, hasVolumes ? restoreVolumes : undefined)

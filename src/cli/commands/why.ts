@@ -73,8 +73,8 @@ async function answer(words: readonly string[], flags: WhyCommandFlags): Promise
   }
   const ask = (): Promise<WhyReport> => why.ask(client, { ...flags, words, namespace }, options)
   if (!flags.allNamespaces || words.some((word) => word !== 'all')) return ask()
-  const { readFaults } = await import('../../admin/health/status.ts')
-  const { ownClusterOf } = await import('../../admin/target/api.ts')
+  const { readFaults } = await import('../../machines/status/status.ts')
+  const { ownClusterOf } = await import('../../machines/find-cluster/api.ts')
   const own = await ownClusterOf(connection)
   const present = (): HealthCheckTime => ({ now: Date.now(), isClusterTime: own !== undefined })
   return why.surveyCluster(client, {

@@ -3,7 +3,7 @@ import type {
   ConnectedKubeApiTarget,
   CommandAccessNeeds,
   ClusterTargetFlags,
-} from '../../admin/target/api.ts'
+} from '../../machines/find-cluster/api.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { withClusterDir, withMachineDir } from './machine-dir.ts'
 
@@ -37,7 +37,7 @@ export function withCluster(command: Command): Command {
 /** Adds the flags that choose a cluster. The action's options are then a `MachineCommandTarget`. */
 export function withMachineTarget(command: Command, purpose: CommandAccessNeeds = {}): Command {
   return withKubeconfig(command).hook('preAction', async () => {
-    const { chooseMachine } = await import('../../admin/target/machine.ts')
+    const { chooseMachine } = await import('../../machines/find-cluster/machine.ts')
     const target = await chooseMachine(command.opts(), purpose)
     for (const [name, value] of Object.entries(target)) command.setOptionValue(name, value)
   })
@@ -46,7 +46,7 @@ export function withMachineTarget(command: Command, purpose: CommandAccessNeeds 
 /** Adds `--data-dir` to a command that writes, and that needs the keys of a member. */
 export function changesOwnCluster(command: Command): Command {
   return onMemberMachine(command).hook('preAction', async () => {
-    const { announceMember } = await import('../../admin/target/machine.ts')
+    const { announceMember } = await import('../../machines/find-cluster/machine.ts')
     await announceMember(command.opts<{ dataDir: string }>().dataDir)
   })
 }
@@ -54,7 +54,7 @@ export function changesOwnCluster(command: Command): Command {
 /** For a command that needs a machine of `init` or `join`, and does not apply to `keelson up`. */
 export function onMemberMachine(command: Command): Command {
   return withMachineDir(command).hook('preAction', async () => {
-    const { refuseUpCluster } = await import('../../admin/target/machine.ts')
+    const { refuseUpCluster } = await import('../../machines/find-cluster/machine.ts')
     await refuseUpCluster(command.opts<{ dataDir: string }>().dataDir)
   })
 }
@@ -72,7 +72,7 @@ export async function connect(
   purpose?: CommandAccessNeeds,
 ): Promise<CliKubeConnection> {
   // Imported late, because every command loads this file.
-  const { openTarget } = await import('../../admin/target/api.ts')
+  const { openTarget } = await import('../../machines/find-cluster/api.ts')
   const { ApiClient } = await import('../../kube/client/api-client.ts')
   const { KubeClient } = await import('../../kube/client/kube-client.ts')
   const { realClock } = await import('../../os/index.ts')

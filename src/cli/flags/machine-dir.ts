@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { installedDir } from '../../run/layout/installed-dir.ts'
+import { installedDir } from '../../machines/layout/installed-dir.ts'
 import { directory } from './read-argument.ts'
 
 /** Adds `--data-dir`, whose default is the directory of this host's machine. */

@@ -4,7 +4,7 @@ import type { LocalCluster, UpClusterFileMember } from '../../store/process/loca
 import { actOn } from './control/faults.ts'
 import { isIsolated, UpClusterRemoteControl, LocalMembersError } from './control/local-members.ts'
 import { memberState } from '../../store/process/local-cluster/member-pid.ts'
-import type { UpNodeView } from '../layout/node-names.ts'
+import type { UpNodeView } from '../../machines/layout/node-names.ts'
 
 const FAULTS: readonly ConsoleUpFaultAction[] = [
   'kill',

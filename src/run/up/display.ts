@@ -1,5 +1,5 @@
 import type { UpMemberView } from './cluster-watcher.ts'
-import type { UpNodeView } from '../layout/node-names.ts'
+import type { UpNodeView } from '../../machines/layout/node-names.ts'
 import type { UpNodeRuntimeChoice } from './nodes/node-runtime.ts'
 import type { SmokeReport } from './smoke-test.ts'
 

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SILENT_LOG } from '../../base/index.ts'
 import type { ObjectLabels } from '../../kube/api/objects/selectors.ts'
-import { primaryFamily, type ClusterCidrRanges } from '../layout/ranges.ts'
+import { primaryFamily, type ClusterCidrRanges } from '../../machines/layout/ranges.ts'
 import { EGRESS_SOCKET, GATEWAYS } from './lan/addresses.ts'
 import { freePort, freePorts, realClock, stderrLog } from '../../os/index.ts'
 import {
@@ -11,7 +11,7 @@ import {
   type GatewayTcpAddress,
 } from '../../store/gateway/tcp-gateway.ts'
 import { UpLazyNodeStarter } from './nodes/lazy-nodes.ts'
-import { MACHINES_DIR } from '../layout/node-names.ts'
+import { MACHINES_DIR } from '../../machines/layout/node-names.ts'
 import type { UpNodeRuntimeChoice } from './nodes/node-runtime.ts'
 import { UpRegistry } from './up-registry.ts'
 import type { UpMemberView } from './cluster-watcher.ts'

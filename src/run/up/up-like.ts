@@ -5,10 +5,10 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { makeFolder, replaceFile } from '../../os/index.ts'
-import { parseFile } from '../layout/machine-dir.ts'
-import { LIKE_FILE } from '../layout/node-names.ts'
+import { parseFile } from '../../machines/layout/machine-dir.ts'
+import { LIKE_FILE } from '../../machines/layout/node-names.ts'
 import { K3S } from '../../kube/control-plane/like-k3s/index.ts'
-import { overriddenLines, refuseK3sFlags, unusedLines } from '../like/k3s-verdict.ts'
+import { overriddenLines, refuseK3sFlags, unusedLines } from '../../machines/like-k3s/k3s-verdict.ts'
 import { NO_K3S_CONFIG } from '../../kube/settings/like.ts'
 import { flagsOf, joinGiven, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { UP_SETTINGS, type UpSettings } from '../settings/up.ts'
@@ -56,7 +56,7 @@ async function flagsIn(
   if (![configFile, `${configFile}.d`].some(existsSync)) {
     throw new UsageError(`--k3s-config: ${configFile} does not exist`)
   }
-  const { readK3sSettings } = await import('../like/k3s-settings.ts')
+  const { readK3sSettings } = await import('../../machines/like-k3s/k3s-settings.ts')
   const { given, unused } = await readK3sSettings({ configFile, manifestsDir: own.k3sManifests })
   for (const line of unusedLines(configFile, unused, own.k3sIgnore ?? [])) warn(line)
   const { 'k3s-config': _, ...all } = given

@@ -12,11 +12,11 @@ import {
   RANGE_FLAGS,
   withRangesLike,
   type ClusterCidrRanges,
-} from '../layout/ranges.ts'
+} from '../../machines/layout/ranges.ts'
 import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 import type { UpSettings } from '../settings/up.ts'
 import { BRIDGE, LAN_CIDRS, OUTSIDE_CIDR } from './lan/addresses.ts'
-import { RANGES_FILE } from '../layout/node-names.ts'
+import { RANGES_FILE } from '../../machines/layout/node-names.ts'
 
 const DEFAULTS = {
   IPv4: { pods: '10.244.0.0/16', services: '10.0.0.0/24' },

@@ -5,7 +5,7 @@ import { errorText } from '../../base/index.ts'
 import type { ImageStore } from '../../kube/addons/images/store.ts'
 import { bindTcp, strangerRefusal, type SocketOwnerCheckRefusal } from '../../rpc/index.ts'
 import { createFileLog } from '../../os/log/server-log.ts'
-import { REGISTRY_DIR, REGISTRY_LOG } from '../layout/node-names.ts'
+import { REGISTRY_DIR, REGISTRY_LOG } from '../../machines/layout/node-names.ts'
 
 const HOST = '127.0.0.1'
 /** macOS uses the registry's usual port 5000 itself. */

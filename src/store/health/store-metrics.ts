@@ -2,10 +2,10 @@
 import { errorText, metricSeries, metricValue } from '../../base/index.ts'
 import { notChecked, type HealthFinding } from '../../kube/health/finding.ts'
 import type { CheckedMember } from './store.ts'
-import type { BackupVerificationStatus } from '../../run/backups/verify/publish.ts'
+import type { BackupVerificationStatus } from '../../machines/backups/verify/publish.ts'
 import { judgeCertificates } from './certificates.ts'
-import { judgeBackups, type ScheduledBackupMetrics } from '../../admin/health/judgements.ts'
-import { judgeProofs } from '../../admin/health/protection-health.ts'
+import { judgeBackups, type ScheduledBackupMetrics } from '../../machines/status/judgements.ts'
+import { judgeProofs } from '../../machines/status/protection-health.ts'
 
 /** A check that has failed to read its facts fails `status`, because they may be bad. */
 export function unread(check: string, reason: string, message?: string): HealthFinding {

@@ -24,7 +24,7 @@ import {
 } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../server/http/index.ts'
 import { createServices, CallWorkHistograms } from '../server/index.ts'
-import { UP_MARK } from '../../run/layout/installed-dir.ts'
+import { UP_MARK } from '../../machines/layout/installed-dir.ts'
 import type { RunningBackupSchedule } from '../backup/jobs/member-backups.ts'
 import { MOVE_CALL } from '../move/protocol.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'

@@ -11,7 +11,7 @@ import {
   prepareRepository,
   repositoryAt,
   withDerivedPassword,
-} from '../../../src/run/backups/repository/repository.ts'
+} from '../../../src/machines/backups/repository/repository.ts'
 import { NEVER } from '../../store/snapshot/snapshot-files.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { startKeelson, temporaryDir } from '../../harness/processes.ts'

@@ -15,9 +15,9 @@ import { RestorePointServer } from '../../../src/kube/addons/local-volumes/resto
 import type { RestorePointFileEntry } from '../../../src/kube/addons/local-volumes/restores/requests.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock, runProgram } from '../../../src/os/index.ts'
-import type { RestorePointAgentClient } from '../../../src/admin/restores/agents.ts'
-import { checkTree, extractFiles, pathsOf } from '../../../src/admin/restores/extract.ts'
-import { filesOfBackup, filesOnNode } from '../../../src/admin/restores/point-files.ts'
+import type { RestorePointAgentClient } from '../../../src/machines/restores/claims/agents.ts'
+import { checkTree, extractFiles, pathsOf } from '../../../src/machines/restores/claims/extract.ts'
+import { filesOfBackup, filesOnNode } from '../../../src/machines/restores/claims/point-files.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const { signal } = new AbortController()

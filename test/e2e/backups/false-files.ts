@@ -2,7 +2,7 @@
 import { createCipheriv, createHash, randomBytes } from 'node:crypto'
 import type { ResticRepositoryAccess } from '../../../src/kube/addons/local-volumes/backups/orders.ts'
 import { restic } from '../../../src/kube/addons/local-volumes/backups/restic.ts'
-import { folderIn, folderOf } from '../../../src/run/backups/repository/repository-files.ts'
+import { folderIn, folderOf } from '../../../src/machines/backups/repository/repository-files.ts'
 
 /** An entry of a tree, with restic's fields. A folder has `children` in place of `subtree`. */
 export interface TreeNode {

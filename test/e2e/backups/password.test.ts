@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { changePassword } from '../../../src/admin/backups/change-password.ts'
+import { changePassword } from '../../../src/machines/backups/change-password.ts'
 import { backupName, checksumOf, decryptSnapshot } from '../../../src/store/backup/archive/index.ts'
 import { isEncrypted } from '../../../src/store/backup/archive/index.ts'
 import { addBackup, openPlace, type StoreMoment } from '../../../src/store/backup/archive/index.ts'

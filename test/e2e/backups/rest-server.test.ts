@@ -12,7 +12,7 @@ import { sendHttp1 } from '../../../src/rpc/index.ts'
 import {
   ResticRestServer,
   type RepositoryAccessMode,
-} from '../../../src/run/backups/volumes/rest-server.ts'
+} from '../../../src/machines/backups/volumes/rest-server.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'

@@ -11,12 +11,12 @@ import { SILENT_LOG } from '../../../src/base/index.ts'
 import { saveVolumes } from '../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock } from '../../../src/os/index.ts'
-import { proveRepaired, repairIfNeeded } from '../../../src/run/backups/repository/repair.ts'
+import { proveRepaired, repairIfNeeded } from '../../../src/machines/backups/repository/repair.ts'
 import { verifyPlace, type VerifyRoundOptions } from '../../../src/store/backup/verify/round.ts'
 import {
   prepareRepository,
   repositoryForNodes,
-} from '../../../src/run/backups/repository/repository.ts'
+} from '../../../src/machines/backups/repository/repository.ts'
 import { listSaved, restic } from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { PersistentVolume } from '../../../src/kube/api/generated/core.ts'
 import {
@@ -26,9 +26,9 @@ import {
 } from '../../../src/kube/api/objects/local-volumes.ts'
 import { savedOf } from '../../../src/kube/api/objects/volume-backup.ts'
 import { changeLedger } from '../../../src/store/backup/verify/ledger-file.ts'
-import { placeProofOf } from '../../../src/run/backups/verify/publish.ts'
-import { markVolumes } from '../../../src/run/backups/volumes/marks.ts'
-import { ResticRestServer } from '../../../src/run/backups/volumes/rest-server.ts'
+import { placeProofOf } from '../../../src/machines/backups/verify/publish.ts'
+import { markVolumes } from '../../../src/machines/backups/volumes/marks.ts'
+import { ResticRestServer } from '../../../src/machines/backups/volumes/rest-server.ts'
 import { restUrl } from '../../../src/kube/addons/local-volumes/backups/relay.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { at, NEVER as signal, STORE, summed } from '../../store/snapshot/snapshot-files.ts'

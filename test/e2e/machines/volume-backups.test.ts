@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { NODE_COMMAND } from '../../../src/run/layout/machine.ts'
+import { NODE_COMMAND } from '../../../src/machines/layout/machine.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'
 import { IMAGE, PATIENCE_MS, writeImage } from '../../harness/contents.ts'
 import { POSTGRES, postgresImage } from '../addons/volumes/postgres-image.ts'

@@ -5,7 +5,7 @@ import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { realClock } from '../../../src/os/index.ts'
-import { FILES, readPair } from '../../../src/run/layout/machine-dir.ts'
+import { FILES, readPair } from '../../../src/machines/layout/machine-dir.ts'
 import type { PodCluster } from '../../harness/index.ts'
 import { openBox } from './run-scenarios.ts'
 

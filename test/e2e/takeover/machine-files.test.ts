@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'n
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { removalOf } from '../../../src/admin/takeover/old-network.ts'
-import { serviceLineOf } from '../../../src/admin/takeover/unit-text.ts'
-import { moveFolder } from '../../../src/admin/takeover/volumes.ts'
+import { removalOf } from '../../../src/machines/takeover/old-network.ts'
+import { serviceLineOf } from '../../../src/machines/takeover/unit-text.ts'
+import { moveFolder } from '../../../src/machines/takeover/volumes.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 

@@ -1,6 +1,6 @@
 // A likeness of k3s with embedded etcd and an agent, whose machines lose power during each phase.
 import t from 'tap'
-import type { TakeoverPhase } from '../../../src/admin/takeover/journal.ts'
+import type { TakeoverPhase } from '../../../src/machines/takeover/journal.ts'
 import { quote } from '../../../src/base/index.ts'
 import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
 import { needsNodes } from '../../harness/nodes.ts'

@@ -22,12 +22,12 @@ import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import * as eviction from '../../../src/kube/node/upkeep/thresholds.ts'
 import { findProgram, realClock } from '../../../src/os/index.ts'
-import { BackgroundVolumeBackups } from '../../../src/run/backups/volumes/background.ts'
+import { BackgroundVolumeBackups } from '../../../src/machines/backups/volumes/background.ts'
 import {
   prepareRepository,
   repositoryForNodes,
-} from '../../../src/run/backups/repository/repository.ts'
-import { expiredSnapshots } from '../../../src/run/backups/repository/retention.ts'
+} from '../../../src/machines/backups/repository/repository.ts'
+import { expiredSnapshots } from '../../../src/machines/backups/repository/retention.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const deps = { clock: realClock, log: SILENT_LOG }

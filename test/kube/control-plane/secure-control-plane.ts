@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
-import { commandClient } from '../../../src/run/layout/discovery.ts'
+import { commandClient } from '../../../src/machines/layout/discovery.ts'
 import { connect } from '../../../src/client/index.ts'
 import { readRanges } from '../../../src/kube/apiserver/index.ts'
 import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'

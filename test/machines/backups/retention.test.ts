@@ -8,7 +8,7 @@ import { VOLUME_MARKS } from '../../../src/kube/api/objects/local-volumes.ts'
 import { savedOf, savedText } from '../../../src/kube/api/objects/volume-backup.ts'
 import { parseVersion } from '../../../src/kube/api/objects/volume-version.ts'
 import type { BackupVerificationLedger } from '../../../src/store/backup/verify/ledger.ts'
-import { expiredSnapshots, nextSaved } from '../../../src/run/backups/repository/retention.ts'
+import { expiredSnapshots, nextSaved } from '../../../src/machines/backups/repository/retention.ts'
 
 const clusterId = 'a'.repeat(16)
 const identity = { id: 'b'.repeat(16), origin: 'founded', ancestors: [] } as const

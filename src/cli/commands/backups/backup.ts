@@ -1,8 +1,8 @@
 import { Command } from 'commander'
 import { counted, printable } from '../../../base/index.ts'
 import { realClock, realRandom } from '../../../os/index.ts'
-import type { BackupCommandOptions } from '../../../admin/backups/backup.ts'
-import { findOwnCluster, ownCluster } from '../../../admin/target/index.ts'
+import type { BackupCommandOptions } from '../../../machines/backups/backup.ts'
+import { findOwnCluster, ownCluster } from '../../../machines/find-cluster/index.ts'
 import { S3_HELP } from '../../../store/settings/backups.ts'
 import { processIo, runCtl } from '../../../store/ctl/index.ts'
 import { withClusterDir } from '../../flags/machine-dir.ts'
@@ -47,7 +47,7 @@ Afterwards, write the new password into the password file on every member.
 Exit status: 0 the new password opens all backups; 1 it does not.`
 
 // Imported late, because every command loads this file.
-const load = () => import('../../../admin/backups/backup.ts')
+const load = () => import('../../../machines/backups/backup.ts')
 
 /** `keelson backup`: saves the cluster that runs on this host, and lists what is saved. */
 export function backupCommand(): Command {
@@ -117,7 +117,7 @@ async function backUp(flags: BackupCommandFlags): Promise<void> {
 async function verifyBackups(flags: BackupCommandFlags): Promise<void> {
   const cluster = await findOwnCluster(flags.dataDir)
   const { abortOnSignals } = await import('../../../kube/control-plane/process/remote-deps.ts')
-  const code = await import('../../../admin/backups/verify.ts')
+  const code = await import('../../../machines/backups/verify/command.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await code.verifyBackups(
     cluster,
@@ -151,7 +151,7 @@ async function verifyBackups(flags: BackupCommandFlags): Promise<void> {
 async function changePassword(flags: BackupChangePasswordFlags): Promise<void> {
   const cluster = await findOwnCluster(flags.dataDir)
   const { abortOnSignals } = await import('../../../kube/control-plane/process/remote-deps.ts')
-  const code = await import('../../../admin/backups/change-password.ts')
+  const code = await import('../../../machines/backups/change-password.ts')
   const tell = (text: string): void => console.error(printable(text))
   const json = await code.changePassword(cluster, flags, { tell, signal: abortOnSignals() })
   const { place, hasVolumes, archives, unreadable } = json

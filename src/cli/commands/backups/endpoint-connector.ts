@@ -1,4 +1,4 @@
-import type { StoreConnector } from '../../../admin/backups/over-client.ts'
+import type { StoreConnector } from '../../../machines/backups/over-client.ts'
 import { realClock, realRandom } from '../../../os/index.ts'
 import { processIo, withCtlClient } from '../../../store/ctl/index.ts'
 

@@ -7,7 +7,7 @@ import type {
 } from '../../../store/process/recover.ts'
 import { directory } from '../../flags/read-argument.ts'
 import { show, write, type CliOutputFormat, type CommandResultView } from '../../printer.ts'
-import { installedDir } from '../../../run/layout/installed-dir.ts'
+import { installedDir } from '../../../machines/layout/installed-dir.ts'
 
 const REMOVED = ', removed from the cluster'
 
@@ -71,7 +71,7 @@ async function recover(best: RecoveryCandidateDir): Promise<readonly string[]> {
   const { dir, survivor } = best
   const { continueAlone, isOfMachine, ownerOf } = await import('../../../store/process/recover.ts')
   if (isOfMachine(ownerOf(dir))) {
-    return (await import('../../../admin/life/recover.ts')).recoverMachine(best)
+    return (await import('../../../machines/restores/cluster/recover.ts')).recoverMachine(best)
   }
   const removed = await continueAlone(dir)
   const isSound = survivor.loss === undefined && !survivor.isDisplaced && ownerOf(dir) === dir

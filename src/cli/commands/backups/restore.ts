@@ -8,7 +8,7 @@ import {
   type RestorePointChoice,
 } from '../../../store/settings/backups.ts'
 import { named, toggle } from '../../../base/settings/kinds.ts'
-import { INIT_SETTINGS } from '../../../run/settings/machine.ts'
+import { INIT_SETTINGS } from '../../../machines/settings/machine.ts'
 import {
   readSettings,
   without,

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { printable, UsageError } from '../../../base/index.ts'
-import type { VolumeJobReport } from '../../../run/backups/volumes/cluster.ts'
-import type { VolumeBackupFlags } from '../../../admin/restores/volumes/command.ts'
+import type { VolumeJobReport } from '../../../machines/backups/volumes/cluster.ts'
+import type { VolumeBackupFlags } from '../../../machines/restores/volumes/command.ts'
 import { S3_HELP } from '../../../store/settings/backups.ts'
 import { withDirOrKubeconfig, withCluster } from '../../flags/cluster.ts'
 import { duration } from '../../flags/read-argument.ts'
@@ -17,7 +17,7 @@ const PLACE_HELP = 'the folder of the backups, or s3://BUCKET/PREFIX'
 const PASSWORD = ['--password-file <file>', "the file with the backups' password"] as const
 
 // Imported late, because every command loads this file.
-const load = () => import('../../../admin/restores/volumes/command.ts')
+const load = () => import('../../../machines/restores/volumes/command.ts')
 const loadLive = () => import('../../volumes.ts')
 
 /** `keelson volume`: local volumes and their backups. */

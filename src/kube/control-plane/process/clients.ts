@@ -1,5 +1,5 @@
 import { stderrLog } from '../../../os/index.ts'
-import { nodeNames } from '../../../run/layout/node-names.ts'
+import { nodeNames } from '../../../machines/layout/node-names.ts'
 import { checkChoices } from './check-settings.ts'
 import {
   kubeLog,

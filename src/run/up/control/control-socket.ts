@@ -3,7 +3,7 @@ import type { LanMachine } from '../lan/machine.ts'
 import type { LocalCluster } from '../../../store/process/local-cluster/index.ts'
 import type { ConsoleLink } from '../../../console/process/links.ts'
 import { serveJson } from '../../../rpc/json-socket/index.ts'
-import type { UpNodeView } from '../../layout/node-names.ts'
+import type { UpNodeView } from '../../../machines/layout/node-names.ts'
 
 /** The socket's file name in the cluster's directory. */
 export const CONTROL_SOCKET = 'control.sock'

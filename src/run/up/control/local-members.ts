@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { KeelsonError } from '../../../base/index.ts'
 import { removeLeftovers } from '../lan/leftovers.ts'
-import { ISSUED_USERS_FILE } from '../../layout/issued-users.ts'
+import { ISSUED_USERS_FILE } from '../../../machines/layout/issued-users.ts'
 import { readRecord, type UpClusterFile } from '../../../store/process/local-cluster/index.ts'
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from './data-lock.ts'
@@ -17,7 +17,7 @@ import {
   NODES_LOG,
   RANGES_FILE,
   REGISTRY_LOG,
-} from '../../layout/node-names.ts'
+} from '../../../machines/layout/node-names.ts'
 import { settleKilledRestore } from '../restore/restore-folder.ts'
 import { TARGETS_DIR } from '../scrape-targets.ts'
 

@@ -4,7 +4,7 @@ import { constants } from 'node:os'
 import { join } from 'node:path'
 import { ask } from '../../../rpc/json-socket/index.ts'
 import { CONTROL_SOCKET, type UpNodeAction } from './control-socket.ts'
-import { REAL_NODE_PREFIX, type UpNodeView } from '../../layout/node-names.ts'
+import { REAL_NODE_PREFIX, type UpNodeView } from '../../../machines/layout/node-names.ts'
 
 /** A suspended `up` must not hold up `keelson cluster status`. */
 const STATUS_TIMEOUT_MS = 1000

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { configText, table } from '../../containerd/config.ts'
+import { configText, table } from '../../../machines/containerd/config.ts'
 import { GATEWAY_IP } from './addresses.ts'
 import type { UserNamespaceIdMapping } from '../../../os/isolation/namespaces.ts'
 import { runcWrapper } from './runc-wrapper.ts'

@@ -1,5 +1,5 @@
 import { quote } from '../../../base/index.ts'
-import { CHOOSE_SNAPSHOTTER } from '../../containerd/config.ts'
+import { CHOOSE_SNAPSHOTTER } from '../../../machines/containerd/config.ts'
 import { GATEWAY_IP, GATEWAYS } from './addresses.ts'
 import { mountScript, type CgroupHierarchy } from '../../../os/isolation/cgroups.ts'
 import { CNI_CONF_DIR } from './containerd-config.ts'

@@ -1,7 +1,7 @@
 import { access, constants, readFile } from 'node:fs/promises'
 import { transact } from '../../../kube/network/nft.ts'
 import { findProgram } from '../../../os/index.ts'
-import { hostManager, installCommand } from '../../host-checks/programs.ts'
+import { hostManager, installCommand } from '../../../machines/doctor/host-checks/programs.ts'
 import { OUTSIDE_CIDR, OUTSIDE_DNS_IP } from './addresses.ts'
 import type { IsolationNamespaces } from '../../../os/isolation/namespaces.ts'
 import { ScriptProcess } from '../../../os/isolation/script.ts'

@@ -8,7 +8,7 @@ import {
   NODE_COUNT_FILE,
   REAL_NODE_PREFIX,
   REGISTRY_DIR,
-} from '../../layout/node-names.ts'
+} from '../../../machines/layout/node-names.ts'
 
 const MACHINE = new RegExp(`^${REAL_NODE_PREFIX}\\d+$`)
 /** A LAN writes this file before any other. */

@@ -6,7 +6,7 @@ import {
   nodeNames,
   REAL_NODE_PREFIX,
   SIMULATED_NODE_PREFIX,
-} from '../../layout/node-names.ts'
+} from '../../../machines/layout/node-names.ts'
 
 /** Each real node costs about 120 MiB before it runs a pod. */
 const REAL_NODES_MAX = 16
@@ -51,7 +51,7 @@ export async function planNodes(
   const obstacle = count > REAL_NODES_MAX ? tooMany : await findObstacle()
   if (obstacle === undefined) {
     const real = { runtime: 'containerd', names: nodeNames(REAL_NODE_PREFIX, count) } as const
-    const { lacksSubordinateIds } = await import('../../host-checks/rootless.ts')
+    const { lacksSubordinateIds } = await import('../../../machines/doctor/host-checks/rootless.ts')
     if (!(await lacksSubordinateIds())) return real
     // Nodes of an earlier run may have pods and volumes, which simulated ones would replace.
     const isChosen = asked === 'containerd' || earlier > 0

@@ -7,8 +7,8 @@ import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Node, Service } from '../../../kube/api/generated/core.ts'
 import type { KubeComponentDeps } from '../../../kube/client/cache/informers.ts'
 import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
-import { certifyNode } from '../../machine/certificates/node-certificates.ts'
-import { familiesOf, primaryFamily, type ClusterCidrRanges } from '../../layout/ranges.ts'
+import { certifyNode } from '../../../machines/certificates/node-certificates.ts'
+import { familiesOf, primaryFamily, type ClusterCidrRanges } from '../../../machines/layout/ranges.ts'
 import { GATEWAY_IP, GATEWAYS, LAN_CIDRS, machineIp } from '../lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../lan/containerd-config.ts'
 import { NamespaceLan } from '../lan/lan.ts'
@@ -19,7 +19,7 @@ import {
   NODE_COUNT_FILE,
   OWN_LABEL,
   type UpNodeView,
-} from '../../layout/node-names.ts'
+} from '../../../machines/layout/node-names.ts'
 import { publishNodePorts } from './node-ports.ts'
 import type { UpRegistry } from '../up-registry.ts'
 import { MAIN } from '../../../os/program/program-path.ts'

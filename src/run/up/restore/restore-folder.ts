@@ -8,7 +8,7 @@ import {
   REGISTRY_DIR,
   RESTORED_SUFFIX,
   RESTORING_PREFIX,
-} from '../../layout/node-names.ts'
+} from '../../../machines/layout/node-names.ts'
 
 /** The folder of the Kubernetes API's keys, in the cluster's directory. */
 export const KEYS_DIR = 'object-keys'

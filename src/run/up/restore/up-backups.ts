@@ -4,12 +4,12 @@ import { isS3Url, keysName, openPlace } from '../../../store/backup/archive/inde
 import { errorText } from '../../../base/index.ts'
 import { checkAccess, planBackups } from '../../../store/backup/jobs/backup-plan.ts'
 import type { BackupContentsSummary } from '../../../store/backup/jobs/jobs.ts'
-import { NEW_KEYS, openBackup, restoreLocation } from '../../backups/restore.ts'
+import { NEW_KEYS, openBackup, restoreLocation } from '../../../machines/restores/cluster/open-backup.ts'
 import { LocalCluster, type ProcessClusterOptions } from '../../../store/process/local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../../store/settings/backups.ts'
 import { changed } from '../../../base/settings/setting.ts'
 import type { UpSettings } from '../../settings/up.ts'
-import { REGISTRY_DIR } from '../../layout/node-names.ts'
+import { REGISTRY_DIR } from '../../../machines/layout/node-names.ts'
 import { KEYS_DIR, UpRestoreStagingDir } from './restore-folder.ts'
 
 /** What `--restore` means for the start of `keelson up`. */

@@ -70,18 +70,18 @@ export function runJobChild(): Promise<never> {
       return perform(inPlace(order.location, take))
     },
     volumes: (order) => {
-      return perform(import('../../../run/backups/volumes/scheduled.ts').then((it) => it.takeVolumes(order, signal)))
+      return perform(import('../../../machines/backups/volumes/scheduled.ts').then((it) => it.takeVolumes(order, signal)))
     },
     marks: (order) => {
       return abandonable(
-        import('../../../run/backups/volumes/scheduled.ts').then((it) => it.markAsScheduled(order, signal)),
+        import('../../../machines/backups/volumes/scheduled.ts').then((it) => it.markAsScheduled(order, signal)),
       )
     },
     verify: (order) => {
       const code = import('../verify/scheduled.ts')
       return perform(code.then((it) => it.verifyAsScheduled(order, signal)))
     },
-    inspect: ({ file }) => abandonable(import('../../../run/backups/inspect.ts').then((it) => it.inspect(file))),
+    inspect: ({ file }) => abandonable(import('../../../machines/restores/cluster/inspect.ts').then((it) => it.inspect(file))),
     restore: (options) => {
       const code = import('../../snapshot/index.ts')
       return abandonable(code.then((it) => it.restoreBackup(options, () => {})))
@@ -102,8 +102,8 @@ async function guardFor(
   signal: AbortSignal,
 ): Promise<BackupWriteAndPruneOptions['checkPassword']> {
   if (!passwordFile) return undefined
-  const { repositoryAt } = await import('../../../run/backups/repository/repository.ts')
-  const { passwordGuard } = await import('../../../run/backups/repository/password-check.ts')
+  const { repositoryAt } = await import('../../../machines/backups/repository/repository.ts')
+  const { passwordGuard } = await import('../../../machines/backups/repository/password-check.ts')
   return passwordGuard(await repositoryAt(location, passwordFile), origin, signal)
 }
 

@@ -7,9 +7,9 @@ import type {
 import type { RestoreBackupOptions } from '../../snapshot/index.ts'
 import type { TermStart } from '../../../base/index.ts'
 import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
-import type { ClusterCidrRanges } from '../../../run/layout/ranges.ts'
+import type { ClusterCidrRanges } from '../../../machines/layout/ranges.ts'
 import type { ScheduledVerifyResult, ScheduledVerifyRequest } from '../verify/scheduled.ts'
-import type { VolumeBackupMarkRequest, VolumeBackupRequest } from '../../../run/backups/volumes/scheduled.ts'
+import type { VolumeBackupMarkRequest, VolumeBackupRequest } from '../../../machines/backups/volumes/scheduled.ts'
 
 /** The hidden command that runs one job in a child process. */
 export const BACKUP_JOB_COMMAND = 'backup-job'

@@ -26,7 +26,7 @@ import { ChangesProcess } from './changes-process.ts'
 import { withLeaderMetrics } from './leader-metrics.ts'
 import { runJob } from './run-job.ts'
 import { BackgroundBackupVerifier } from '../verify/background.ts'
-import { BackgroundVolumeBackups } from '../../../run/backups/volumes/background.ts'
+import { BackgroundVolumeBackups } from '../../../machines/backups/volumes/background.ts'
 
 /** In the member's folder. It keeps the metric over a restart, and the schedule never reads it. */
 const RECORD = 'last-backup.json'
@@ -72,7 +72,7 @@ export async function planMemberBackups(
   return {
     place: { ...plan.location, passwordFile: plan.passwordFile },
     check: async (variables) => {
-      if (variables) return (await import('../../../run/backups/service-check.ts')).checkForService(plan, variables)
+      if (variables) return (await import('../../../machines/backups/service-check.ts')).checkForService(plan, variables)
       await checkAccess(plan).catch((cause: unknown) => {
         throw new UsageError(errorText(cause), { cause })
       })

@@ -1,5 +1,5 @@
 import { errorText, sleep, type Clock, type Log } from '../../../base/index.ts'
-import type { BackupVerificationStatus } from '../../../run/backups/verify/publish.ts'
+import type { BackupVerificationStatus } from '../../../machines/backups/verify/publish.ts'
 import type { ScheduledVerifyResult } from './scheduled.ts'
 
 /** Runs the schedule's rounds beside its backups, one at a time. */

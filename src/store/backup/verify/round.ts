@@ -22,8 +22,8 @@ import {
   type ResticVolumeSnapshot,
 } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
-import { REPOSITORY_FOLDER } from '../../../run/backups/repository/repository-files.ts'
-import { findFalseData, hasDuplicates } from '../../../run/backups/repository/duplicates.ts'
+import { REPOSITORY_FOLDER } from '../../../machines/backups/repository/repository-files.ts'
+import { findFalseData, hasDuplicates } from '../../../machines/backups/repository/duplicates.ts'
 import {
   checkFile,
   concerns,
@@ -33,7 +33,7 @@ import {
   listVital,
   partsOf,
   pathOf,
-} from '../../../run/backups/repository/files.ts'
+} from '../../../machines/backups/repository/files.ts'
 import { changeLedger, readLedger } from './ledger-file.ts'
 import { currentProofs, DAY_MS, progressOf, troubleOf, withProgress } from './ledger.ts'
 import type {
@@ -45,7 +45,7 @@ import type {
 import { inScratch } from './scratch.ts'
 import { proveChanges, proveKeys, proveSnapshot, STORE_ROOM_FACTOR } from './store.ts'
 import type { StoreHashSource } from './store.ts'
-import { firstLines, proveVolume, sizeOf, type TestRestoreOutcome } from '../../../run/backups/repository/volume.ts'
+import { firstLines, proveVolume, sizeOf, type TestRestoreOutcome } from '../../../machines/backups/repository/volume.ts'
 
 /** After a volume's newest snapshot has failed, the next ones are tried, up to this many in all. */
 const ATTEMPTS_MAX = 3

@@ -2,10 +2,10 @@
 import type { BackupLocationConfig, BackupOwner } from '../archive/index.ts'
 import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
 import type { HistoryHash } from '../../state/mvcc/index.ts'
-import { markVolumes } from '../../../run/backups/volumes/marks.ts'
-import { repositoryAt } from '../../../run/backups/repository/repository.ts'
-import { connectToOwnApi } from '../../../run/backups/volumes/scheduled.ts'
-import { placeProofOf, publishPlaceProof, type BackupVerificationStatus } from '../../../run/backups/verify/publish.ts'
+import { markVolumes } from '../../../machines/backups/volumes/marks.ts'
+import { repositoryAt } from '../../../machines/backups/repository/repository.ts'
+import { connectToOwnApi } from '../../../machines/backups/volumes/scheduled.ts'
+import { placeProofOf, publishPlaceProof, type BackupVerificationStatus } from '../../../machines/backups/verify/publish.ts'
 import { verifyPlace } from './round.ts'
 
 export interface ScheduledVerifyRequest {

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { loadArchive } from '../../../kube/addons/images/load-archive.ts'
 import { ImageStore } from '../../../kube/addons/images/store.ts'
-import { REGISTRY_DIR } from '../../../run/layout/node-names.ts'
+import { REGISTRY_DIR } from '../../../machines/layout/node-names.ts'
 import { writeLocalImage, type HostBuiltTestImage } from '../../workloads/local-image.ts'
 import { PROXY_IMAGE } from '../../../kube/addons/haproxy/container.ts'
 

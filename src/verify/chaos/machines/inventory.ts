@@ -1,5 +1,5 @@
 // What pods leave on a machine if nobody cleans up.
-import { OWN_SOCKET } from '../../../run/containerd/own-containerd.ts'
+import { OWN_SOCKET } from '../../../machines/containerd/own-containerd.ts'
 import { DISK, type ChaosHost } from './host.ts'
 
 /** Shell commands that list one kind of thing, a line each. */

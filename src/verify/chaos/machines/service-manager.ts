@@ -1,7 +1,7 @@
 // What stands in for systemd on a machine in namespaces, so that `--install` and `keelson upgrade`
 // work there. `npm run test:vm` has the real one.
 import { quote } from '../../../base/index.ts'
-import { ENVIRONMENT_FILE } from '../../../run/layout/unit.ts'
+import { ENVIRONMENT_FILE } from '../../../machines/layout/unit.ts'
 
 /** The output of the service, inside the machine. */
 export const SERVICE_LOG = '/var/log/keelson.log'

@@ -9,7 +9,7 @@ import {
   backupsOfVolume,
   expiredSnapshots,
   nextSaved,
-} from '../../../run/backups/repository/retention.ts'
+} from '../../../machines/backups/repository/retention.ts'
 import type { VolumeSimJudge, SimBackupContents, VolumeWriteBitset } from './judge.ts'
 import { AT, LATE_MS_MAX, type SimStoreBackup } from './sim-api.ts'
 import type { VolumeSimEnvironment } from './node-volume.ts'

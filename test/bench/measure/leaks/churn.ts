@@ -1,5 +1,5 @@
 // One round of what users do. Each round has new names, so that a map by name shows its leak.
-import { FILES } from '../../../../src/run/layout/machine-dir.ts'
+import { FILES } from '../../../../src/machines/layout/machine-dir.ts'
 import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
 import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { test } from 'tap'
 import { Event, Pod } from '../../../../src/kube/api/generated/core.ts'
-import { SCOPES_FILE, SCOPES_TEXT } from '../../../../src/run/layout/unit.ts'
+import { SCOPES_FILE, SCOPES_TEXT } from '../../../../src/machines/layout/unit.ts'
 import {
   dropUnsyncedCommand,
   makeDisk,

@@ -15,7 +15,7 @@ import { historyOf, settingKey } from '../../../../src/kube/api/objects/local-vo
 import { VolumePlacement } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { evictPod } from '../../../../src/kube/client/drain.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
-import { FILES } from '../../../../src/run/layout/machine-dir.ts'
+import { FILES } from '../../../../src/machines/layout/machine-dir.ts'
 import { MAIN } from '../../../../src/os/program/program-path.ts'
 import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
 import { JOURNAL } from '../../../../src/verify/chaos/machines/images.ts'

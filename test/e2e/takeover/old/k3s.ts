@@ -1,7 +1,7 @@
 // A likeness of k3s, which cannot be had here: kube-apiserver on kine or etcd, a kubelet and
 // Traefik, with k3s's folders, keys, units and objects. It has no flannel and no helm-controller.
 import { findCniPlugins } from '../../../../src/kube/network/pod-network/plugins.ts'
-import { configText } from '../../../../src/run/containerd/config.ts'
+import { configText } from '../../../../src/machines/containerd/config.ts'
 import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
 import {
   asAdmin,

@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import * as x509 from '@peculiar/x509'
 import { flattenedVerify } from 'jose'
 import t, { test } from 'tap'
-import { revocationTime, storeRevocation } from '../../../../src/admin/access/revoke.ts'
+import { revocationTime, storeRevocation } from '../../../../src/machines/certificates/revoke.ts'
 import {
   checkServingCertificates,
   judgeServingCertificates,
-} from '../../../../src/admin/health/serving-certificates.ts'
-import { allowJoins, storeToken } from '../../../../src/admin/access/token-objects.ts'
+} from '../../../../src/machines/status/serving-certificates.ts'
+import { allowJoins, storeToken } from '../../../../src/machines/init-and-join/token-objects.ts'
 import * as certificates from '../../../../src/kube/api/generated/certificates.ts'
 import * as core from '../../../../src/kube/api/generated/core.ts'
 import { ClusterRole, ClusterRoleBinding } from '../../../../src/kube/api/generated/rbac.ts'
@@ -37,7 +37,7 @@ import {
   podRequestCleaner,
   requestCleaner,
 } from '../../../../src/kube/controllers/certificates/cleaner.ts'
-import { keepRevocations } from '../../../../src/run/machine/certificates/kept-revocations.ts'
+import { keepRevocations } from '../../../../src/machines/certificates/kept-revocations.ts'
 import { promptly } from '../../../harness/until.ts'
 import { startSecure } from '../../control-plane/secure-control-plane.ts'
 import { actionsOf, ago, NOW, planOf, stored } from '../plan-fixtures.ts'

@@ -1,15 +1,15 @@
 // The restores of a life. They run the commands' own planners and steps, and the ledger judges
 // each exit with status 0.
-import { RestorePointAgentClient } from '../../../../admin/restores/agents.ts'
-import { prepareClaim, restoreClaim } from '../../../../admin/restores/claim.ts'
-import { planClaims, pointsIn } from '../../../../admin/restores/namespace-claims.ts'
-import { openInPlace, openNew, withFiles } from '../../../../admin/restores/perform.ts'
-import { planLines, type ClaimRestorePlan } from '../../../../admin/restores/plan.ts'
-import type { RestorePoint } from '../../../../admin/restores/points.ts'
-import type { OpenedVolumeBackups, RestoreCommandDeps } from '../../../../admin/restores/session.ts'
-import { surveyClaim } from '../../../../admin/restores/survey.ts'
-import { restoreListed } from '../../../../admin/restores/volumes/restore.ts'
-import { readVolumes } from '../../../../admin/volumes/move.ts'
+import { RestorePointAgentClient } from '../../../../machines/restores/claims/agents.ts'
+import { prepareClaim, restoreClaim } from '../../../../machines/restores/claims/claim.ts'
+import { planClaims, pointsIn } from '../../../../machines/restores/claims/namespace-claims.ts'
+import { openInPlace, openNew, withFiles } from '../../../../machines/restores/claims/perform.ts'
+import { planLines, type ClaimRestorePlan } from '../../../../machines/restores/claims/plan.ts'
+import type { RestorePoint } from '../../../../machines/restores/claims/points.ts'
+import type { OpenedVolumeBackups, RestoreCommandDeps } from '../../../../machines/restores/claims/session.ts'
+import { surveyClaim } from '../../../../machines/restores/claims/survey.ts'
+import { restoreListed } from '../../../../machines/restores/volumes/restore.ts'
+import { readVolumes } from '../../../../machines/volumes/move.ts'
 import { errorText, InvariantError, sleep } from '../../../../base/index.ts'
 import {
   PersistentVolume,

@@ -15,11 +15,11 @@ import type {
 import {
   expiredSnapshots,
   type ResticRepositoryContents,
-} from '../../../../run/backups/repository/retention.ts'
-import { readClaims } from '../../../../run/backups/volumes/claims.ts'
-import { localVolumes, type LocalVolume } from '../../../../run/backups/volumes/cluster.ts'
-import { markFromHoldings } from '../../../../run/backups/volumes/marks.ts'
-import { workOf } from '../../../../run/backups/volumes/save.ts'
+} from '../../../../machines/backups/repository/retention.ts'
+import { readClaims } from '../../../../machines/backups/volumes/claims.ts'
+import { localVolumes, type LocalVolume } from '../../../../machines/backups/volumes/cluster.ts'
+import { markFromHoldings } from '../../../../machines/backups/volumes/marks.ts'
+import { workOf } from '../../../../machines/backups/volumes/save.ts'
 import type { VolumeWriteBitset } from '../judge.ts'
 import type { SimStoreBackup } from '../sim-api.ts'
 import { isEarlierState, LAST_BACKUP, ONE_PASSWORD } from './ledger.ts'

@@ -1,7 +1,7 @@
 // Compares the product's verdicts of `keelson status` with the ledger.
-import { judgeClaims } from '../../../../admin/health/protection-health.ts'
-import { choosePoint } from '../../../../admin/restores/points.ts'
-import { backupPoints } from '../../../../admin/restores/survey.ts'
+import { judgeClaims } from '../../../../machines/status/protection-health.ts'
+import { choosePoint } from '../../../../machines/restores/claims/points.ts'
+import { backupPoints } from '../../../../machines/restores/claims/survey.ts'
 import { errorText } from '../../../../base/index.ts'
 import { claimFactsOf } from '../../../../kube/api/backups/claim-data.ts'
 import {

@@ -15,7 +15,7 @@ import {
 import { keyOf } from '../../../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../../../kube/api/objects/volume-placement.ts'
 import { storageBytes, storageText } from '../../../../kube/csi-protocol/capabilities.ts'
-import { markAroundRecoveries } from '../../../../run/backups/volumes/marks.ts'
+import { markAroundRecoveries } from '../../../../machines/backups/volumes/marks.ts'
 import { volumeOfClaim } from '../control-plane.ts'
 import { AT } from '../sim-api.ts'
 import type { VolumeSimNode } from '../volume-node.ts'
