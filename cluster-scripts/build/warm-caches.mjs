@@ -24,7 +24,7 @@ const DEPLOYMENT = {
 async function runCluster(root) {
   setTimeout(() => process.exit(1), LIMIT_MS).unref()
   process.env.NODE_OPTIONS = `--import=${import.meta.url}`
-  const { startCluster } = await import(pathToFileURL(`${root}/dist/src/testing/index.js`))
+  const { startCluster } = await import(pathToFileURL(`${root}/dist/src/local/testing/index.js`))
   const cluster = await startCluster()
   await cluster.apply(DEPLOYMENT)
   await cluster.stop()

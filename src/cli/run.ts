@@ -1,13 +1,13 @@
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { PATIENT_DIALING } from '../base/index.ts'
-import { TEST_CLUSTER_COMMAND } from '../testing/protocol/index.ts'
+import { TEST_CLUSTER_COMMAND } from '../local/testing/protocol/index.ts'
 import { BACKUP_JOB_COMMAND, CHANGES_JOB_COMMAND } from '../store/backup/jobs/jobs.ts'
 import { isCtlCommand } from '../store/ctl/ctl-commands.ts'
 import { hasKeyForm, namesKeys } from '../store/ctl/key-forms.ts'
 import { OVERVIEW } from './overview.ts'
 import { CONSOLE_COMMAND } from '../console/process/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../kube/control-plane/process/messages.ts'
-import { KUBE_APISERVER_COMMAND } from '../run/envtest/index.ts'
+import { KUBE_APISERVER_COMMAND } from '../local/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../machines/layout/machine.ts'
 import { DNS_STAND_IN_COMMAND, FAULTS_COMMAND, SOCKET_MAKER_COMMAND } from '../os/program/program-path.ts'
 
@@ -32,11 +32,11 @@ const CHILDREN = new Map<string, () => Promise<number>>([
   ],
   [
     SOCKET_MAKER_COMMAND,
-    async () => (await import('../run/up/lan/socket-maker.ts')).runSocketMaker(),
+    async () => (await import('../local/up/lan/socket-maker.ts')).runSocketMaker(),
   ],
   [
     TEST_CLUSTER_COMMAND,
-    async () => (await import('../testing/process/test-cluster-child.ts')).runTestClusterChild(),
+    async () => (await import('../local/testing/process/test-cluster-child.ts')).runTestClusterChild(),
   ],
 ])
 

@@ -3,9 +3,9 @@ import { stripVTControlCharacters } from 'node:util'
 import Table from 'cli-table3'
 import pc from 'picocolors'
 import { printable } from '../base/index.ts'
-import type { UpMemberView } from '../run/up/cluster-watcher.ts'
-import type { UpKubernetesView, UpDisplay } from '../run/up/display.ts'
-import type { SmokeReport } from '../run/up/smoke-test.ts'
+import type { UpMemberView } from '../local/up/cluster-watcher.ts'
+import type { UpKubernetesView, UpDisplay } from '../local/up/display.ts'
+import type { SmokeReport } from '../local/up/smoke-test.ts'
 
 /** The width of a terminal that reports none. */
 const COLUMNS = 80

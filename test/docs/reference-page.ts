@@ -3,7 +3,7 @@ import { CLUSTER_SETTINGS, CONFIG_KEYS, INIT_SETTINGS } from '../../src/machines
 import { JOIN_SETTINGS } from '../../src/machines/settings/machine.ts'
 import { AGENT_SETTINGS } from '../../src/kube/settings/node.ts'
 import type { SettingDeclaration, SettingsTable } from '../../src/base/settings/setting.ts'
-import { UP_SETTINGS } from '../../src/run/settings/up.ts'
+import { UP_SETTINGS } from '../../src/local/up/settings.ts'
 
 /** docs/cluster/reference/flags.md, generated from the tables that the program uses. */
 export function referencePage(): string {

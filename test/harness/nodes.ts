@@ -1,7 +1,7 @@
 // For tests whose pods are real containers.
 import type { Test } from 'tap'
 import { findProgram } from '../../src/os/index.ts'
-import { findObstacle } from '../../src/run/up/lan/requirements.ts'
+import { findObstacle } from '../../src/local/up/lan/requirements.ts'
 import { startPodCluster, type PodCluster, type PodClusterSpec } from './pods/pod-cluster.ts'
 
 const TOOLS = ['busybox', 'socat', 'kubectl', 'cc']

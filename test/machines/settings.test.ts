@@ -18,8 +18,8 @@ import {
   type ParsedSettings,
   type SettingsTable,
 } from '../../src/base/settings/setting.ts'
-import { UP_SETTINGS } from '../../src/run/settings/up.ts'
-import { controlPlaneFlags } from '../../src/run/up/member-flags.ts'
+import { UP_SETTINGS } from '../../src/local/up/settings.ts'
+import { controlPlaneFlags } from '../../src/local/up/member-flags.ts'
 import { setVariables } from '../rpc/forward-proxy.ts'
 
 async function parse<Rows extends SettingsTable>(

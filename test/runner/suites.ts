@@ -115,8 +115,8 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'src/machines/like-k3s/': ['e2e/like-k3s/'],
   'src/machines/process/': ['e2e/machines/', 'e2e/chaos/machines/power-cut'],
   'src/store/move/': ['e2e/move/'],
-  'src/run/up/': ['e2e/store/up', 'e2e/machines/up-nodes'],
-  'src/run/up/restore/': ['e2e/disasters/restore-local', 'e2e/manual/local'],
+  'src/local/up/': ['e2e/store/up', 'e2e/machines/up-nodes'],
+  'src/local/up/restore/': ['e2e/disasters/restore-local', 'e2e/manual/local'],
   'src/store/server/': [
     'e2e/conformance/',
     'e2e/store/auth',
@@ -124,7 +124,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
     'e2e/twin/store/limits',
   ],
   'src/store/state/': ['e2e/conformance/'],
-  'src/testing/': ['e2e/testing/'],
+  'src/local/testing/': ['e2e/testing/'],
   'src/verify/chaos/': ['e2e/chaos/'],
 }
 

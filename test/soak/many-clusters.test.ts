@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { test } from 'tap'
 import { connect } from '../../src/client/index.ts'
 import { ConfigMap, connectKube, Deployment } from '../../src/kube/sdk/index.ts'
-import { startCluster, type TestCluster } from '../../src/testing/index.ts'
+import { startCluster, type TestCluster } from '../../src/local/testing/index.ts'
 import { isAlive, temporaryDir } from '../harness/processes.ts'
 import { until } from '../harness/until.ts'
 

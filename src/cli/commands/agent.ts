@@ -20,6 +20,6 @@ export function agentCommand(): Command {
     if (upMachineDir === undefined || kubeconfig !== undefined) {
       return (await import('../../machines/agent/run-agent.ts')).runAgent(settings)
     }
-    return (await import('../../run/up/nodes/up-agent.ts')).runUpAgent(upMachineDir, settings)
+    return (await import('../../local/up/nodes/up-agent.ts')).runUpAgent(upMachineDir, settings)
   })
 }

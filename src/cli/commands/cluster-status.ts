@@ -1,5 +1,5 @@
 import { printable, showId } from '../../base/index.ts'
-import type { UpMemberWithStatus } from '../../run/up/control/cluster-status.ts'
+import type { UpMemberWithStatus } from '../../local/up/control/cluster-status.ts'
 import type { UpNodeView } from '../../machines/layout/node-names.ts'
 import { roleText } from '../../store/ctl/index.ts'
 import { colors, type CommandResultView } from '../printer.ts'

@@ -11,7 +11,7 @@ import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
 import { installedDir } from '../../machines/layout/installed-dir.ts'
 import { MEMBER_FILES, refuseVoteOnly } from '../../machines/layout/machine.ts'
-import { CONTROL_SOCKET } from '../../run/up/control/control-socket.ts'
+import { CONTROL_SOCKET } from '../../local/up/control/control-socket.ts'
 import { show, type CliOutputFormat } from '../printer.ts'
 
 /** A suspended process must not hold up the command. */

@@ -22,7 +22,7 @@ export function envtestCommand(): Command {
       (text, earlier: readonly string[] | undefined) => splitList(text, earlier),
     )
   return command.action(async (dir: string, flags: { controllers?: readonly string[] }) => {
-    const { writeAssets } = await import('../../run/envtest/assets.ts')
+    const { writeAssets } = await import('../../local/envtest/assets.ts')
     const assets = await writeAssets(dir, flags.controllers ?? [])
     if (!assets.programs.includes('kubectl')) {
       console.error('warning: there is no kubectl on PATH, so tests that run it will fail')
@@ -42,7 +42,7 @@ export function runKubeApiserver(args: readonly string[]): Promise<number> {
     .allowUnknownOption()
     .allowExcessArguments()
   withSettings(command, KUBE_APISERVER_SETTINGS, async (settings, ...others) => {
-    const { serveAsKubeApiserver } = await import('../../run/envtest/kube-apiserver.ts')
+    const { serveAsKubeApiserver } = await import('../../local/envtest/kube-apiserver.ts')
     await serveAsKubeApiserver(settings, others)
   })
   return runCommand(command, args, errorText)

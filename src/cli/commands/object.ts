@@ -4,7 +4,7 @@ import type { ClusterSelectionFlags } from '../../kube/control-plane/process/rem
 import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { readAddress, readNodeName, want } from '../../base/settings/kinds.ts'
 import { OBJECT_SERVE_SETTINGS } from '../../kube/settings/object-serve.ts'
-import { NODES_MAX } from '../../run/settings/up.ts'
+import { NODES_MAX } from '../../local/up/settings.ts'
 import { between, directory, httpsUrl, parser } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
 

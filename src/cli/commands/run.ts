@@ -1,8 +1,8 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { errorText } from '../../base/index.ts'
 import { runInForeground } from '../../os/program/foreground.ts'
-import { NODES_MAX } from '../../run/settings/up.ts'
-import type { ClusterOptions } from '../../testing/index.ts'
+import { NODES_MAX } from '../../local/up/settings.ts'
+import type { ClusterOptions } from '../../local/testing/index.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
 
@@ -36,7 +36,7 @@ export function runWithClusterCommand(): Command {
     .option('--verbose', "print the cluster's warnings and errors")
     .action(async (command: string, args: readonly string[], options: ClusterOptions) => {
       if (command === '') throw new InvalidArgumentError('the command is empty')
-      const cluster = await (await import('../../testing/index.ts')).startCluster(options)
+      const cluster = await (await import('../../local/testing/index.ts')).startCluster(options)
       try {
         process.exitCode = await runInForeground('keelson run', command, args, { ...cluster.env })
       } finally {

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { Command } from 'commander'
-import { UP_SETTINGS, type UpSettings } from '../../run/settings/up.ts'
-import type { RestoreVolumes } from '../../run/up/run-up.ts'
+import { UP_SETTINGS, type UpSettings } from '../../local/up/settings.ts'
+import type { RestoreVolumes } from '../../local/up/run-up.ts'
 import { fullName } from '../examples-help.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import type { OutputFormatFlag } from '../printer.ts'
@@ -21,7 +21,7 @@ export async function up(
   wantsVolumes = false,
 ): Promise<void> {
   // Imported late, because every command loads this file.
-  const { runUp } = await import('../../run/up/run-up.ts')
+  const { runUp } = await import('../../local/up/run-up.ts')
   const { UpCommandStatusDisplay } = await import('../up-screen.ts')
   const { output } = command.optsWithGlobals<OutputFormatFlag>()
   const screen = new UpCommandStatusDisplay(

@@ -41,7 +41,7 @@ export async function findOwnCluster(dir?: string): Promise<LocalKeelsonInstalla
 
 /** Whether a member of `keelson up` has a process. */
 export async function isUpRunning(dir: string): Promise<boolean> {
-  const { UpClusterRemoteControl } = await import('../../run/up/control/local-members.ts')
+  const { UpClusterRemoteControl } = await import('../../local/up/control/local-members.ts')
   const local = await UpClusterRemoteControl.open(dir).catch(() => undefined)
   return local?.members.some(({ state }) => state !== 'stopped') ?? false
 }

@@ -10,7 +10,7 @@ import {
 import { join } from 'node:path'
 import t, { test } from 'tap'
 import { listBackups, openPlace } from '../../../src/store/backup/archive/index.ts'
-import { UpRestoreStagingDir } from '../../../src/run/up/restore/restore-folder.ts'
+import { UpRestoreStagingDir } from '../../../src/local/up/restore/restore-folder.ts'
 import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { ask, placeOf, type ObjectPlace } from '../kube/object-client.ts'

@@ -2,7 +2,7 @@
 import { createServer } from 'node:https'
 import { test, type Test } from 'tap'
 import { HELM_IMAGE } from '../../../src/kube/addons/helm/job.ts'
-import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
+import { GATEWAY_IP } from '../../../src/local/up/lan/addresses.ts'
 import { IMAGE, PATIENCE_MS } from '../../harness/contents.ts'
 import { makeCertificates } from '../../harness/certificates.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'

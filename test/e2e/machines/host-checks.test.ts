@@ -9,7 +9,7 @@ import {
   parseHierarchies,
 } from '../../../src/os/isolation/cgroups.ts'
 import { subordinateRange } from '../../../src/os/isolation/namespaces.ts'
-import { runcWrapper } from '../../../src/run/up/lan/runc-wrapper.ts'
+import { runcWrapper } from '../../../src/local/up/lan/runc-wrapper.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { startKeelson, startProgram, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'

@@ -5,7 +5,7 @@ import { needsNodes } from '../../harness/nodes.ts'
 import { until } from '../../harness/until.ts'
 import { NODE_FLAGS, startHosts } from '../../harness/machines.ts'
 import { onRouter } from './network-shapes.ts'
-import { BRIDGE } from '../../../src/run/up/lan/addresses.ts'
+import { BRIDGE } from '../../../src/local/up/lan/addresses.ts'
 
 const PODS = 'fd00:10:244::/56'
 const API = 'fd00:10:243::200'

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import type { Test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
 import { isRoot } from '../../../src/os/isolation/namespaces.ts'
-import { findObstacle } from '../../../src/run/up/lan/requirements.ts'
+import { findObstacle } from '../../../src/local/up/lan/requirements.ts'
 import { runningCommands, startProgram } from '../../harness/processes.ts'
 
 /** The address of the only server that the stand-in host has a route to. */

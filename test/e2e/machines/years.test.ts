@@ -4,7 +4,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { CNI_CONF_DIR } from '../../../src/run/up/lan/containerd-config.ts'
+import { CNI_CONF_DIR } from '../../../src/local/up/lan/containerd-config.ts'
 import {
   checkObjects,
   checkToken,

@@ -11,7 +11,7 @@ import {
 import { COREDNS_CUSTOM, KUBE_DNS } from '../../../src/kube/api/objects/cluster-dns.ts'
 import { isReady } from '../../../src/kube/api/objects/pods.ts'
 import { amountsOf } from '../../../src/kube/api/objects/requests.ts'
-import { pidFile } from '../../../src/run/up/lan/init-script.ts'
+import { pidFile } from '../../../src/local/up/lan/init-script.ts'
 import type { PodCluster } from '../../harness/index.ts'
 import { IDLE, shell, type PodBox } from './pod-box.ts'
 import { control } from './set-up.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { openClient } from '../../../src/run/open-client.ts'
+import { openClient } from '../../../src/local/up/control/open-client.ts'
 import { ClientError, prefix, type Client } from '../../../src/client/index.ts'
 import { freePorts } from '../../../src/os/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'

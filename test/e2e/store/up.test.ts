@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import { untilStalled } from '../../../src/run/up/start-watchdog.ts'
+import { untilStalled } from '../../../src/local/up/start-watchdog.ts'
 import { method } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { LocalCluster, type UpClusterFile } from '../../../src/store/process/local-cluster/index.ts'

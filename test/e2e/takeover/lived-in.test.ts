@@ -2,7 +2,7 @@
 // registry, an agent that calls its server by an alias, and names that only `k3s-serving` has.
 import { createServer } from 'node:http'
 import { test, type Test } from 'tap'
-import { GATEWAY_IP } from '../../../src/run/up/lan/addresses.ts'
+import { GATEWAY_IP } from '../../../src/local/up/lan/addresses.ts'
 import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
 import { DISK_FLAGS } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { EGRESS_SOCKET } from '../../../src/run/up/lan/addresses.ts'
+import { EGRESS_SOCKET } from '../../../src/local/up/lan/addresses.ts'
 import { processTree } from '../../../src/os/index.ts'
 import { keelsonCommand } from '../store/contender.ts'
 import { Program } from '../program.ts'

@@ -5,8 +5,8 @@ import { routedIpv6 } from '../../../src/machines/agent/addresses.ts'
 import { chooseRanges, networksIn, widens } from '../../../src/machines/layout/ranges.ts'
 import { NODE_SETTINGS } from '../../../src/kube/settings/node.ts'
 import { readSettings } from '../../../src/base/settings/setting.ts'
-import { UP_SETTINGS } from '../../../src/run/settings/up.ts'
-import { keepRanges, upRanges } from '../../../src/run/up/up-ranges.ts'
+import { UP_SETTINGS } from '../../../src/local/up/settings.ts'
+import { keepRanges, upRanges } from '../../../src/local/up/up-ranges.ts'
 
 const DUAL = 'fd00:1::/56,10.1.0.0/16'
 

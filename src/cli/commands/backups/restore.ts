@@ -15,7 +15,7 @@ import {
   type GivenSettingTexts,
   type SettingsTable,
 } from '../../../base/settings/setting.ts'
-import { UP_SETTINGS } from '../../../run/settings/up.ts'
+import { UP_SETTINGS } from '../../../local/up/settings.ts'
 import { withMachineDir } from '../../flags/machine-dir.ts'
 import { withSettings } from '../../flags/setting-options.ts'
 import type { OutputFormatFlag } from '../../printer.ts'

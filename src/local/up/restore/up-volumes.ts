@@ -5,8 +5,8 @@ import { backupOfVolumes, restoreLocation } from '../../../machines/restores/clu
 import { conclude, restoreAfterStore } from '../../../machines/restores/volumes/after-store.ts'
 import { repositoryAt } from '../../../machines/backups/repository/repository.ts'
 import { commandClient } from '../../../machines/layout/discovery.ts'
-import type { UpSettings } from '../../../run/settings/up.ts'
-import type { UpKubernetesView } from '../../../run/up/display.ts'
+import type { UpSettings } from '../settings.ts'
+import type { UpKubernetesView } from '../display.ts'
 
 /** Restores the volumes of `keelson restore local`. A failure leaves the cluster running. */
 export async function restoreUpVolumes(

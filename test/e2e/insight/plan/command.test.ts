@@ -14,7 +14,7 @@ import { loadKubeconfig } from '../../../../src/kube/client/kubeconfig/index.ts'
 import { parseManifestFile } from '../../../../src/kube/client/manifests/parse.ts'
 import type { KubeTransport } from '../../../../src/kube/client/transport.ts'
 import { connectKube } from '../../../../src/kube/sdk/index.ts'
-import { startCluster } from '../../../../src/testing/index.ts'
+import { startCluster } from '../../../../src/local/testing/index.ts'
 import { keelson } from '../../../harness/run-keelson.ts'
 import { until } from '../../../harness/until.ts'
 

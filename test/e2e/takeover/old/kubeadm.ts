@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { findProgram } from '../../../../src/os/index.ts'
-import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../../src/run/up/lan/containerd-config.ts'
+import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../../src/local/up/lan/containerd-config.ts'
 import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
 import {
   asAdmin,

@@ -4,7 +4,7 @@ import { CustomResourceDefinition } from '../../../../src/kube/api/generated/api
 import { StorageVersionMigration } from '../../../../src/kube/api/generated/storagemigration.ts'
 import { conditionOf } from '../../../../src/kube/api/objects/conditions.ts'
 import { connectKube } from '../../../../src/kube/sdk/index.ts'
-import { startCluster } from '../../../../src/testing/index.ts'
+import { startCluster } from '../../../../src/local/testing/index.ts'
 import { binding, definition, policy } from '../../apiserver/webhooks/objects.ts'
 import { BINDINGS, POLICIES, rule } from '../../apiserver/webhooks/scene.ts'
 import { promptly } from '../../../harness/until.ts'

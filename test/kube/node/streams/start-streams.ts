@@ -24,7 +24,7 @@ import type {
 import { serveAgentApi } from '../../../../src/kube/node/streams/server.ts'
 import { realClock, realRandom } from '../../../../src/os/index.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
-import { serveEgress } from '../../../../src/run/up/lan/relay.ts'
+import { serveEgress } from '../../../../src/local/up/lan/relay.ts'
 import { temporaryDir } from '../../../harness/processes.ts'
 import { startUnloaded } from '../../../harness/api/api.ts'
 import { httpClient } from '../../../harness/api/http-client.ts'

@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { isObject } from '../../kube/api/json.ts'
+import { isObject } from '../../../kube/api/json.ts'
 import {
   checked,
   itemsOf,
   parseDocuments,
   type ManifestDocument,
   type ParsedManifest,
-} from '../../kube/client/manifests/parse.ts'
-import type { JsonValue } from '../../proto/index.ts'
+} from '../../../kube/client/manifests/parse.ts'
+import type { JsonValue } from '../../../proto/index.ts'
 import type { TestManifestSource } from '../protocol/index.ts'
 
 /** The objects of a source. Throws an error that names the file and the line. */

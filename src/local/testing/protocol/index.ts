@@ -1,5 +1,5 @@
 /** testing/protocol: the messages between a test and the process of its cluster. */
-import type { KubeObject } from '../../kube/api/objects/resource.ts'
+import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 
 /** The internal `keelson` command that runs a test's cluster. */
 export const TEST_CLUSTER_COMMAND = '__test-cluster'

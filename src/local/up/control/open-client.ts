@@ -1,4 +1,4 @@
-import { connect, type Client } from '../client/index.ts'
+import { connect, type Client } from '../../../client/index.ts'
 
 /** Creates a client whose calls can try two endpoints within `timeoutMs`. */
 export function openClient(endpoints: readonly string[], timeoutMs: number): Client {

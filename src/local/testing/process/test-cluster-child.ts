@@ -1,5 +1,5 @@
 import { serveTestCluster } from './index.ts'
-import { tuneEngineForObjects } from '../../os/supervisor/tune-engine.ts'
+import { tuneEngineForObjects } from '../../../os/supervisor/tune-engine.ts'
 
 /** The child process that `startCluster` starts. It ends with its parent. */
 export function runTestClusterChild(): Promise<never> {

@@ -6,7 +6,7 @@ import { makeFolder, textOrEmpty } from '../../os/index.ts'
 import { checkRangesAndFiles } from '../../kube/control-plane/process/check-settings.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { argumentsOf, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
-import type { UpSettings } from '../settings/up.ts'
+import type { UpSettings } from './settings.ts'
 
 const ENCRYPTION = 'encryption-provider-config'
 

@@ -1,7 +1,7 @@
-import { errorText } from '../../base/index.ts'
-import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { applyManifest, rankOf, resourceFinder } from '../../kube/client/manifests/apply.ts'
-import type { ParsedManifest } from '../../kube/client/manifests/parse.ts'
+import { errorText } from '../../../base/index.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import { applyManifest, rankOf, resourceFinder } from '../../../kube/client/manifests/apply.ts'
+import type { ParsedManifest } from '../../../kube/client/manifests/parse.ts'
 import type { AppliedObject } from '../protocol/index.ts'
 
 const FIELD_MANAGER = 'keelson-testing'

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
-import type { MemberDataDisk, Log } from '../../base/index.ts'
-import { MemoryDisk } from '../../store/member/disk/memory/index.ts'
-import { createLevelDisk, namesIn } from '../../store/member/index.ts'
-import { makeFolder, realClock, realRandom } from '../../os/index.ts'
+import type { MemberDataDisk, Log } from '../../../base/index.ts'
+import { MemoryDisk } from '../../../store/member/disk/memory/index.ts'
+import { createLevelDisk, namesIn } from '../../../store/member/index.ts'
+import { makeFolder, realClock, realRandom } from '../../../os/index.ts'
 import type { ClusterMember } from '../protocol/index.ts'
 import { TestMember } from './test-member.ts'
 

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { Log } from '../../base/index.ts'
-import { MEMBER_DEFAULTS, type RunningMember } from '../../store/member/index.ts'
-import { http2Engine, serveSocketPair } from '../../rpc/http2/index.ts'
-import { ConnectionAcceptor, type RpcServer, type RpcServiceTable } from '../../rpc/index.ts'
-import type { MemberHttpEndpoints } from '../../store/server/http/index.ts'
-import { bcryptHasher, createServices } from '../../store/server/index.ts'
+import type { Log } from '../../../base/index.ts'
+import { MEMBER_DEFAULTS, type RunningMember } from '../../../store/member/index.ts'
+import { http2Engine, serveSocketPair } from '../../../rpc/http2/index.ts'
+import { ConnectionAcceptor, type RpcServer, type RpcServiceTable } from '../../../rpc/index.ts'
+import type { MemberHttpEndpoints } from '../../../store/server/http/index.ts'
+import { bcryptHasher, createServices } from '../../../store/server/index.ts'
 
 /** etcd's defaults. */
 const SERVER_LIMITS = {
@@ -72,8 +72,8 @@ export class TestMemberListeners {
 
   /** Health, metrics and the JSON gateway. Few tests use them, and they would slow every start. */
   async #openSite(): Promise<MemberHttpEndpoints> {
-    const { createMetrics, MemberHttpEndpoints } = await import('../../store/server/http/index.ts')
-    const { JsonGateway } = await import('../../store/server/gateway/index.ts')
+    const { createMetrics, MemberHttpEndpoints } = await import('../../../store/server/http/index.ts')
+    const { JsonGateway } = await import('../../../store/server/gateway/index.ts')
     const member = this.#member
     const gateway = new JsonGateway(this.#services, {
       messageBytesMax: SERVER_LIMITS.receiveBytesMax,

@@ -11,7 +11,7 @@ import { K3S } from '../../kube/control-plane/like-k3s/index.ts'
 import { overriddenLines, refuseK3sFlags, unusedLines } from '../../machines/like-k3s/k3s-verdict.ts'
 import { NO_K3S_CONFIG } from '../../kube/settings/like.ts'
 import { flagsOf, joinGiven, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
-import { UP_SETTINGS, type UpSettings } from '../settings/up.ts'
+import { UP_SETTINGS, type UpSettings } from './settings.ts'
 
 type UpWarningCallback = (text: string) => void
 

@@ -14,7 +14,7 @@ import {
   type ClusterCidrRanges,
 } from '../../machines/layout/ranges.ts'
 import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
-import type { UpSettings } from '../settings/up.ts'
+import type { UpSettings } from './settings.ts'
 import { BRIDGE, LAN_CIDRS, OUTSIDE_CIDR } from './lan/addresses.ts'
 import { RANGES_FILE } from '../../machines/layout/node-names.ts'
 

@@ -8,7 +8,7 @@ import { NEW_KEYS, openBackup, restoreLocation } from '../../../machines/restore
 import { LocalCluster, type ProcessClusterOptions } from '../../../store/process/local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../../store/settings/backups.ts'
 import { changed } from '../../../base/settings/setting.ts'
-import type { UpSettings } from '../../settings/up.ts'
+import type { UpSettings } from '../settings.ts'
 import { REGISTRY_DIR } from '../../../machines/layout/node-names.ts'
 import { KEYS_DIR, UpRestoreStagingDir } from './restore-folder.ts'
 

@@ -1,5 +1,5 @@
 import type { MemberStatus } from '../../../client/index.ts'
-import { openClient } from '../../open-client.ts'
+import { openClient } from './open-client.ts'
 import type { UpMemberWithProcessState } from '../../../store/process/local-cluster/member-pid.ts'
 
 const STATUS_TIMEOUT_MS = 1000

@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path'
-import { assert, SILENT_LOG } from '../../base/index.ts'
-import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { ApiCertificateAuthority } from '../../kube/pki/authority.ts'
-import { stderrLog } from '../../os/index.ts'
+import { assert, SILENT_LOG } from '../../../base/index.ts'
+import type { KubeClient } from '../../../kube/client/kube-client.ts'
+import { ApiCertificateAuthority } from '../../../kube/pki/authority.ts'
+import { stderrLog } from '../../../os/index.ts'
 import type {
   TestClusterAddresses,
   AppliedObject,

@@ -1,7 +1,7 @@
 import type { ProcessClusterOptions } from '../../../store/process/local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../../store/settings/backups.ts'
 import { changed } from '../../../base/settings/setting.ts'
-import type { UpSettings } from '../../settings/up.ts'
+import type { UpSettings } from '../settings.ts'
 import { refuseKilledRestore } from './restore-folder.ts'
 import type { UpRestoreOutcome } from './up-backups.ts'
 

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { RpcChildProcess } from '../os/child/index.ts'
+import { RpcChildProcess } from '../../os/child/index.ts'
 import {
   TEST_CLUSTER_COMMAND,
   type TestClusterCalls,

@@ -7,7 +7,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { serveParent, tellParent } from '../../os/index.ts'
+import { serveParent, tellParent } from '../../../os/index.ts'
 import type { TestClusterCalls, TempFolderNotice } from '../protocol/index.ts'
 import { ServedTestCluster } from './served-cluster.ts'
 

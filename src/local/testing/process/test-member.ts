@@ -1,4 +1,4 @@
-import { errorText, type MemberDataDisk, type Log } from '../../base/index.ts'
+import { errorText, type MemberDataDisk, type Log } from '../../../base/index.ts'
 import {
   MEMBER_DEFAULTS,
   startMember,
@@ -6,12 +6,12 @@ import {
   type MemberOptions,
   type RunningMember,
   type SwitchableNetwork,
-} from '../../store/member/index.ts'
-import { realClock, realRandom, sha1, stderrLog } from '../../os/index.ts'
-import { grpcNetwork } from '../../store/raft/transport/index.ts'
-import { http2Engine } from '../../rpc/http2/index.ts'
-import { CLUSTER_VERSION } from '../../store/server/index.ts'
-import { hasVote, MembershipError } from '../../store/state/membership/index.ts'
+} from '../../../store/member/index.ts'
+import { realClock, realRandom, sha1, stderrLog } from '../../../os/index.ts'
+import { grpcNetwork } from '../../../store/raft/transport/index.ts'
+import { http2Engine } from '../../../rpc/http2/index.ts'
+import { CLUSTER_VERSION } from '../../../store/server/index.ts'
+import { hasVote, MembershipError } from '../../../store/state/membership/index.ts'
 import { TestMemberListeners } from './member-ports.ts'
 
 /** What a {@link TestMember} is made of. */
