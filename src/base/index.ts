@@ -3,15 +3,18 @@
  *
  * It holds assertions, typed errors, byte strings, base64, seeded randomness, and the interfaces
  * through which a member reaches the outside world (Clock, Disk, Network, Random, Log). The real
- * implementations are in os/ and member/, and the simulated ones in verify/sim/.
+ * implementations are in os/ and store/member/, and the simulated ones in verify/sim/.
  *
  * - collections/: ordered containers, queues and heaps.
  * - lineage/: tells whether two copies of data come from one store, and from one history.
  * - time/: reads the times that users and APIs write.
+ * - health/: what a check has found.
+ * - settings/: the types of a table of settings, and the kinds of their values.
+ * - net/, pki/, diff/: IP addresses, keys of certificates, and the difference of two values.
  * - yaml/: the YAML reader, which has its own entry point.
  * - packages/: loads rarely used libraries on first use, and has its own entry point too.
  *
- * base must not import another top-level folder, read a clock or a random source, or do I/O.
+ * base must not import another top-level folder, or do I/O. Only pki/ draws random bytes.
  */
 export * from './aborted.ts'
 export * from './assert.ts'

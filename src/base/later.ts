@@ -1,7 +1,7 @@
 import { assert } from './assert.ts'
 
 /** Receives the outcome of a {@link SyncListenerPromise}. Exactly one method is called, once. */
-export interface SyncPromiseListener<in Value> {
+export interface SyncPromiseListener<Value> {
   onValue(value: Value): void
   onError(error: unknown): void
 }

@@ -1,6 +1,6 @@
 import { printable } from '../base/index.ts'
-import { failsCheck, NOT_CHECKED, remedyLabel, type HealthFinding } from '../kube/health/finding.ts'
 import { colors, show, write, type OutputFormatFlag } from './printer.ts'
+import { NOT_CHECKED, type HealthFinding, failsCheck, remedyLabel } from '../base/health/finding.ts'
 
 const PAINTS = { ok: colors.green, warning: colors.yellow, failure: colors.red }
 const LEVEL_WIDTH = 9

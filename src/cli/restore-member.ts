@@ -7,10 +7,10 @@ import { replaceWithBackup, replaceWithPeer } from '../machines/restores/cluster
 import type { StoreReplacementResult } from '../machines/restores/cluster/replace-store.ts'
 import { configOf, UNIT_FILE } from '../machines/layout/unit.ts'
 import { reinstall } from '../machines/upgrade/upgrade.ts'
-import type { RestorePointChoice } from '../store/settings/backups.ts'
 import { INIT_SETTINGS } from '../machines/settings/machine.ts'
 import { readSettings, type GivenSettingTexts } from '../base/settings/setting.ts'
 import { show, type OutputFormatFlag, type CliOutputFormat } from './printer.ts'
+import type { RestorePointChoice } from '../machines/settings/restore-point.ts'
 
 /** The flags that can be given with `--keep-volumes`. `--install` has no effect. */
 const IN_PLACE = [

@@ -22,7 +22,12 @@ import { lookUp, parseClaim } from '../machines/restores/claims/look-up.ts'
 import * as namespaces from '../machines/restores/claims/namespace.ts'
 import type { ClaimRestoreResult } from '../machines/restores/claims/perform.ts'
 import type { ClaimRestorePlan } from '../machines/restores/claims/plan.ts'
-import { hasTime, isNewest, pointText, type RestorePoint } from '../machines/restores/claims/points.ts'
+import {
+  hasTime,
+  isNewest,
+  pointText,
+  type RestorePoint,
+} from '../machines/restores/claims/points.ts'
 import {
   openBackups,
   openCluster,

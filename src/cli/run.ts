@@ -9,7 +9,11 @@ import { CONSOLE_COMMAND } from '../console/process/setup.ts'
 import { CONTROL_PLANE_COMMAND } from '../kube/control-plane/process/messages.ts'
 import { KUBE_APISERVER_COMMAND } from '../local/envtest/index.ts'
 import { NODE_COMMAND, STOP_COMMAND } from '../machines/layout/machine.ts'
-import { DNS_STAND_IN_COMMAND, FAULTS_COMMAND, SOCKET_MAKER_COMMAND } from '../os/program/program-path.ts'
+import {
+  DNS_STAND_IN_COMMAND,
+  FAULTS_COMMAND,
+  SOCKET_MAKER_COMMAND,
+} from '../os/program/program-path.ts'
 
 const EXIT_USAGE = 2
 
@@ -20,7 +24,10 @@ const CHILDREN = new Map<string, () => Promise<number>>([
     async () => (await import('../kube/control-plane/process/child.ts')).runControlPlaneChild(),
   ],
   [CONSOLE_COMMAND, async () => (await import('../console/process/child.ts')).runConsoleChild()],
-  [BACKUP_JOB_COMMAND, async () => (await import('../store/backup/jobs/job-child.ts')).runJobChild()],
+  [
+    BACKUP_JOB_COMMAND,
+    async () => (await import('../machines/backups/job-child.ts')).runBackupJobChild(),
+  ],
   [
     CHANGES_JOB_COMMAND,
     async () => (await import('../store/backup/jobs/changes-child.ts')).runChangesChild(),
@@ -36,7 +43,8 @@ const CHILDREN = new Map<string, () => Promise<number>>([
   ],
   [
     TEST_CLUSTER_COMMAND,
-    async () => (await import('../local/testing/process/test-cluster-child.ts')).runTestClusterChild(),
+    async () =>
+      (await import('../local/testing/process/test-cluster-child.ts')).runTestClusterChild(),
   ],
 ])
 
@@ -63,7 +71,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   const [first = ''] = args
   if (first === 'server') {
     // The server parses its flags as etcd does.
-    return (await import('./commands/server.ts')).runServer(args.slice(1))
+    return (await import('./commands/server.ts')).runServerCommand(args.slice(1))
   }
   const child = CHILDREN.get(first)
   if (child !== undefined) {
@@ -77,7 +85,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'run') return (await import('./commands/run.ts')).runRunCommand(args)
   if (first === 'kubectl') return (await import('./commands/kubectl.ts')).runKubectlCommand(args)
   if (first === '--version' || first === '-V') {
-    return (await import('./commands/server.ts')).runServer(['--version'])
+    return (await import('./commands/server.ts')).runServerCommand(['--version'])
   }
   if (first === 'version' && args.length === 1) {
     return (await import('./commands/version.ts')).runVersion()
@@ -89,7 +97,8 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === 'join' || first === 'init') {
     return (await import('./commands/join.ts')).runJoinCommand(args)
   }
-  if (first === STOP_COMMAND) return (await import('../machines/layout/shutdown.ts')).endPodsAtShutdown()
+  if (first === STOP_COMMAND)
+    return (await import('../machines/layout/shutdown.ts')).endPodsAtShutdown()
   if (first === FAULTS_COMMAND) return (await import('./commands/status.ts')).printFaults()
   const { withExamples } = await import('./examples-help.ts')
   if (first === 'sim')

@@ -1,5 +1,5 @@
 import { isUpRunning, ownClusters } from '../machines/find-cluster/index.ts'
-import type { HealthFinding } from '../kube/health/finding.ts'
+import type { HealthFinding } from '../base/health/finding.ts'
 
 /** Only the view of health has these. */
 const OWN_FLAG = /^(--data-dir(=.*)?|--help|-h)$/s

@@ -10,7 +10,6 @@
  * - locks/: locks and elections.
  * - live/: live copies of a prefix, and service discovery.
  * - past/: reads the history of keys and rewinds them.
- * - migrate/: builds on the client to copy a live cluster into another.
  *
  * Invariants: a write is retried only if it provably was not sent or is idempotent; otherwise its
  * outcome is reported as unknown. A watch delivers every event once, in order and in whole

@@ -1,6 +1,11 @@
 /**
  * os: Node's clock and randomness, files, mounts, addresses, ports, locks, programs and signals.
  *
+ * - supervisor/: how a process starts, stops and restarts its parts.
+ * - log/: the servers' logs.
+ * - program/: the path and the version of `keelson` itself.
+ * - isolation/: the namespaces and cgroups that keep local nodes apart from the host.
+ *
  * It knows nothing of members or Kubernetes. Code that the simulator runs must not import it, and
  * gets time, randomness and disks through the interfaces of `base`.
  */
@@ -19,3 +24,4 @@ export { ENDING_SIGNALS, exitOnSignals } from './signals.ts'
 export { stderrLog } from './stderr-log.ts'
 export { realClock, realRandom, sha1 } from './real/index.ts'
 export { processTree } from './process-tree.ts'
+export { removeFolders, roomForCopy } from './folders.ts'

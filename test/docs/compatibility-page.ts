@@ -4,12 +4,12 @@ import { FEATURE_GATES } from '../../src/store/settings/feature-gates.ts'
 import { gatewayCommand } from '../../src/cli/commands/gateway.ts'
 import { OLD_FLAGS } from '../../src/store/settings/old-flags.ts'
 import type { SettingDeclaration } from '../../src/base/settings/setting.ts'
-import { SERVER_SETTINGS } from '../../src/store/settings/server.ts'
 import type { CtlCommand } from '../../src/store/ctl/command.ts'
 import { flagName } from '../../src/store/ctl/args/flags.ts'
 import { PROGRAM } from '../../src/store/ctl/program.ts'
 import { REST_PATHS } from '../../src/store/server/gateway/rest-paths.ts'
 import { DIFFERENCES } from './differences.ts'
+import { SERVER_SETTINGS } from '../../src/machines/member/settings.ts'
 
 /** What etcd has, by name. */
 export const etcd = JSON.parse(readFileSync('test/golden/names.json', 'utf8')) as {

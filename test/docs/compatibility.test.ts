@@ -2,13 +2,13 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'tap'
 import { FEATURE_GATES } from '../../src/store/settings/feature-gates.ts'
 import { readValue, type SettingsTable } from '../../src/base/settings/setting.ts'
-import { SERVER_SETTINGS } from '../../src/store/settings/server.ts'
 import type { RunningMember } from '../../src/store/member/index.ts'
 import { createServices } from '../../src/store/server/index.ts'
 import { ManualClock } from '../harness/manual-clock.ts'
 import { FakeMember } from '../store/server/fake-member.ts'
 import { commands, compatibilityPage, etcd } from './compatibility-page.ts'
 import { DIFFERENCES } from './differences.ts'
+import { SERVER_SETTINGS } from '../../src/machines/member/settings.ts'
 
 // Keelson has every method, flag and command of etcd, or the reference says why not.
 

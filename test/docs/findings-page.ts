@@ -1,13 +1,9 @@
 // Generates the findings' page of each book from the catalogues of codes.
-import { CODES_BY_TOPIC, type CodeEntry } from '../../src/kube/health/codes.ts'
+import { CODES_BY_TOPIC } from '../../src/kube/health/codes.ts'
+import type { CodeEntry } from '../../src/base/health/finding.ts'
+import { STORE_CODES_BY_TOPIC } from '../../src/store/health/codes.ts'
 
-const STORE_TOPICS: readonly string[] = [
-  'Any check',
-  'The members',
-  'The load of the store',
-  'Backups of the store',
-  'A move from etcd',
-] satisfies (keyof typeof CODES_BY_TOPIC)[]
+const STORE_TOPICS = Object.keys(STORE_CODES_BY_TOPIC)
 
 const STORE_INTRODUCTION = `# The store's findings
 

@@ -1,5 +1,9 @@
 import { DOCTOR_SETTINGS } from '../../src/machines/settings/doctor.ts'
-import { CLUSTER_SETTINGS, CONFIG_KEYS, INIT_SETTINGS } from '../../src/machines/settings/machine.ts'
+import {
+  CLUSTER_SETTINGS,
+  CONFIG_KEYS,
+  INIT_SETTINGS,
+} from '../../src/machines/settings/machine.ts'
 import { JOIN_SETTINGS } from '../../src/machines/settings/machine.ts'
 import { AGENT_SETTINGS } from '../../src/kube/settings/node.ts'
 import type { SettingDeclaration, SettingsTable } from '../../src/base/settings/setting.ts'

@@ -3,8 +3,15 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import { SILENT_LOG } from '../../src/base/index.ts'
-import { loadBridgeFilter, raiseConntrack, restoreConntrack } from '../../src/machines/agent/kernel.ts'
-import { conntrackMinimums, judgeConntrack } from '../../src/machines/doctor/host-checks/conntrack.ts'
+import {
+  loadBridgeFilter,
+  raiseConntrack,
+  restoreConntrack,
+} from '../../src/machines/agent/kernel.ts'
+import {
+  conntrackMinimums,
+  judgeConntrack,
+} from '../../src/machines/doctor/host-checks/conntrack.ts'
 
 void test("a node enlarges a small table of connections, and a reset takes back only the node's change", async (t) => {
   const dir = t.testdir({ nf_conntrack_max: '7680\n', nf_conntrack_buckets: '7680\n' })

@@ -6,7 +6,11 @@ import { withSettings } from '../../src/cli/flags/setting-options.ts'
 import { buildProgram } from '../../src/cli/program.ts'
 import { proxyFromEnv } from '../../src/rpc/index.ts'
 import { adoptKeys, parseVariables } from '../../src/machines/layout/service-environment.ts'
-import { checkMemberHere, memberGivenOf, memberSetup } from '../../src/machines/process/member-flags.ts'
+import {
+  checkMemberHere,
+  memberGivenOf,
+  memberSetup,
+} from '../../src/machines/process/member-flags.ts'
 import type { MachineRecord } from '../../src/machines/layout/machine.ts'
 import { keepClusterOffProxy } from '../../src/machines/settings/apply.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../src/kube/settings/control-plane.ts'

@@ -4,18 +4,15 @@ import { test } from 'tap'
 import { backupName } from '../../src/store/backup/archive/catalog.ts'
 import { protectionsOf } from '../../src/kube/api/backups/protection.ts'
 import { affinityTo, LOCAL_DRIVER, VOLUME_MARKS } from '../../src/kube/api/objects/local-volumes.ts'
-import { judgeClaims, judgeProofs } from '../../src/machines/status/protection-health.ts'
+import { judgeClaims } from '../../src/machines/status/protection-health.ts'
 import type { MemberStatus } from '../../src/client/index.ts'
-import { findingText, type HealthFinding } from '../../src/kube/health/finding.ts'
-import {
-  abridged,
-  judgeBackups,
-  judgeNodeCount,
-  judgeSurvival,
-} from '../../src/machines/status/judgements.ts'
+import { abridged, judgeNodeCount, judgeSurvival } from '../../src/machines/status/judgements.ts'
 import { judgeServers } from '../../src/machines/status/members.ts'
 import { judgeMembers, judgeQuorum } from '../../src/store/health/quorum.ts'
 import { survivalOf } from '../../src/kube/insight/plan/survival/judge.ts'
+import type { HealthFinding } from '../../src/base/health/finding.ts'
+import { findingText } from '../../src/base/health/finding.ts'
+import { judgeBackups, judgeProofs } from '../../src/store/health/backups.ts'
 
 const HOUR = 3_600_000
 const NOW = 1000 * HOUR

@@ -114,7 +114,7 @@ void test('the test runner ranks tests by their distance from a changed file', a
   t.equal(distance(failover, `test/${failover}.test.ts`), 0)
   t.equal(distance(failover, 'src/kube/network/failover/detector.ts'), 1, 'by its area')
   t.equal(distance(failover, 'src/verify/chaos/machines/callers.ts'), 1, "by a helper's import")
-  t.equal(distance('member/heal', 'src/member/loop/new.ts'), 1, 'by its folder')
+  t.equal(distance('store/member/heal', 'src/store/member/loop/new.ts'), 1, 'by its folder')
   t.equal(distance(failover, 'test/e2e/machines/shop.ts'), 2)
   t.equal(distance(failover, 'src/console/page/main.tsx'), Infinity)
 })

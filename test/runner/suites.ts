@@ -60,7 +60,7 @@ export const AREAS: Readonly<Record<string, readonly string[]>> = {
   'examples/store.yaml': ['e2e/package/release'],
   'package.json': ['e2e/package/'],
   'src/machines/certificates/': ['e2e/machines/'],
-  'src/machines/backups/': ['e2e/backups/', 'e2e/past/from-backup', 'e2e/machines/proven-backups'],
+  'src/store/backup/': ['e2e/backups/', 'e2e/past/from-backup', 'e2e/machines/proven-backups'],
   'src/machines/takeover/objects/': ['e2e/takeover/'],
   'src/machines/status/': ['e2e/cli/own-cluster', 'e2e/chaos/machines/health'],
   'src/machines/init-and-join/': ['e2e/machines/', 'e2e/disasters/restore-machine', 'e2e/manual/'],

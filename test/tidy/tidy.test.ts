@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { test } from 'tap'
 
@@ -14,21 +14,32 @@ const LAYERS = [
   'os',
   'proto',
   'rpc',
-  'raft',
-  'state',
-  'member',
-  'backup',
-  'server',
   'client',
+  'store',
   'kube',
-  'insight',
   'console',
-  'testing',
-  'run',
-  'embed',
-  'admin',
+  'machines',
+  'local',
   'verify',
   'cli',
+]
+
+/** The others are imported file by file, so that a process loads only what it runs. */
+const SEALED = [
+  'proto',
+  'rpc',
+  'client',
+  'store/raft/core',
+  'store/raft/log',
+  'store/raft/transport',
+  'store/state',
+  'store/member',
+  'store/snapshot',
+  'store/server',
+  'store/backup/archive',
+  'store/backup/changes',
+  'store/backup/schedule',
+  'store/embed',
 ]
 
 /** Folders without clock, randomness, I/O or promises. */
@@ -44,47 +55,39 @@ test('each top-level folder of src/ imports only from lower layers', (t) => {
   t.end()
 })
 
-for (const layer of ['run', 'admin']) {
-  test(`the folders of ${layer}/ import only from those listed earlier in its index.ts`, (t) => {
-    const index = readFileSync(`src/${layer}/index.ts`, 'utf8')
-    const order = [...index.matchAll(/^ \* - ([\w-]+)\/:/gm)].map(([, name]) => name)
-    const folders = readdirSync(`src/${layer}`, { withFileTypes: true }).filter((one) =>
-      one.isDirectory(),
-    )
-    t.strictSame(order.toSorted(), folders.map(({ name }) => name).toSorted())
-    // The files at the top have no rank, and so come before all folders.
-    const rankOf = (file: string) => order.indexOf(file.split('/')[2])
+/** The parts of a folder, as its index.ts lists them. */
+function partsOf(folder: string): string[] {
+  const index = readFileSync(`${folder}/index.ts`, 'utf8')
+  return [...index.matchAll(/^ \* - ([\w.-]+?)\/?:/gm)].map(([, name = '']) => name)
+}
+
+for (const folder of ['src/store', 'src/store/member', 'src/kube', 'src/console', 'src/verify']) {
+  test(`the parts of ${folder} import in the order of its index.ts`, (t) => {
+    const order = partsOf(folder)
+    const isPart = (file: string) => file.startsWith(`${folder}/`) && file !== `${folder}/index.ts`
+    const partOf = (file: string) => relative(folder, file).split('/')[0] ?? ''
+    t.strictSame(order.toSorted(), [...new Set(sources.filter(isPart).map(partOf))].toSorted())
     const upward = edges()
-      .filter((edge) => edge.every((file) => layerOf(file) === layer))
-      .filter(
-        ([file, target]) => !file.endsWith(`${layer}/index.ts`) && rankOf(target) > rankOf(file),
-      )
+      .filter((edge) => edge.every(isPart))
+      .filter(([file, target]) => order.indexOf(partOf(target)) > order.indexOf(partOf(file)))
     t.strictSame(upward, [])
     t.end()
   })
 }
 
-test('the files and folders of member/ import in the order of its index.ts', (t) => {
-  const index = readFileSync('src/store/member/index.ts', 'utf8')
-  const order = [...index.matchAll(/^ \* - ([\w.-]+)\/?:/gm)].map(([, name]) => name)
-  const isPart = (file: string) => layerOf(file) === 'member' && file !== 'src/store/member/index.ts'
-  const partOf = (file: string) => file.split('/')[2]
-  t.strictSame(order.toSorted(), [...new Set(sources.filter(isPart).map(partOf))].toSorted())
-  const upward = edges()
-    .filter((edge) => edge.every(isPart))
-    .filter(([file, target]) => order.indexOf(partOf(target)) > order.indexOf(partOf(file)))
-  t.strictSame(upward, [])
+test('the index.ts of machines/ and of local/ names each of its folders', (t) => {
+  for (const folder of ['src/machines', 'src/local']) {
+    const names = readdirSync(folder).filter((name) => name !== 'index.ts')
+    t.strictSame(partsOf(folder).toSorted(), names.toSorted())
+  }
   t.end()
 })
 
-test('other projects import a folder of the store only through its index.ts', (t) => {
-  // kube/, run/ and admin/ are imported file by file, so that a process loads only what it runs.
-  // So is base by the console's page, because its index loads modules that need Node.
+test('a sealed folder is imported only through an index.ts', (t) => {
+  const sealedOf = (file: string) => SEALED.find((folder) => file.startsWith(`src/${folder}/`))
   const direct = edges().filter(
     ([file, target]) =>
-      !(file.startsWith('src/console/page/') && target.startsWith('src/base/')) &&
-      projectOf(file) !== projectOf(target) &&
-      !['kube', 'run', 'admin'].includes(layerOf(target)) &&
+      ![undefined, sealedOf(file)].includes(sealedOf(target)) &&
       !target.endsWith('/index.ts') &&
       target !== MESSAGE_TYPES,
   )
@@ -185,9 +188,12 @@ test('only src/rpc/grpc-js/ imports the @grpc packages', (t) => {
   t.end()
 })
 
-test('only src/cli and src/verify import the command-line parser', (t) => {
+test('only src/cli, src/verify and the help of ctl import the command-line parser', (t) => {
   const parsers = sources.filter((file) => imports(file).includes('commander'))
-  t.strictSame([...new Set(parsers.map(layerOf))], ['cli', 'verify'])
+  t.strictSame(
+    parsers.filter((file) => !['cli', 'verify'].includes(layerOf(file))),
+    ['src/store/ctl/args/help.ts'],
+  )
   t.end()
 })
 
@@ -285,12 +291,6 @@ function files(folder: string): string[] {
 
 function layerOf(file: string): string {
   return file.split('/')[1] ?? ''
-}
-
-/** The nearest folder that has a tsconfig.json. */
-function projectOf(path: string): string {
-  const folder = dirname(path)
-  return existsSync(`${folder}/tsconfig.json`) ? folder : projectOf(folder)
 }
 
 /** Every import of one source file by another, including imports of types. */

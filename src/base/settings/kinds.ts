@@ -1,13 +1,7 @@
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { parseDuration } from '../index.ts'
-import {
-  addressText,
-  familyOf,
-  isMapped,
-  parseAddress,
-  parseNetwork,
-} from '../net/addresses.ts'
+import { addressText, familyOf, isMapped, parseAddress, parseNetwork } from '../net/addresses.ts'
 import { declare, type DeclareSetting } from './setting.ts'
 
 const NODE_NAME = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/

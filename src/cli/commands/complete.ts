@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { buildProgram } from '../program.ts'
-import { SERVER_SETTINGS } from '../../store/settings/server.ts'
+import { SERVER_SETTINGS } from '../../machines/member/settings.ts'
 
 /**
  * Shell completions for the last of `words`, as lines of `candidate<TAB>description`. Returns

@@ -10,9 +10,10 @@ import { CONSOLE_SOCKET } from '../../console/process/setup.ts'
 import { between, directory } from '../flags/read-argument.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
 import { installedDir } from '../../machines/layout/installed-dir.ts'
-import { MEMBER_FILES, refuseVoteOnly } from '../../machines/layout/machine.ts'
+import { refuseVoteOnly } from '../../machines/layout/machine.ts'
 import { CONTROL_SOCKET } from '../../local/up/control/control-socket.ts'
 import { show, type CliOutputFormat } from '../printer.ts'
+import { MEMBER_FILES } from '../../store/process/enclosing-dirs.ts'
 
 /** A suspended process must not hold up the command. */
 const ANSWER_MS = 5000

@@ -30,7 +30,12 @@ export async function runCtlHere(args: readonly string[]): Promise<number> {
     console.error(`Error: ${printable(error.message)}`)
     return EXIT_CODES.badArguments
   }
-  return runCtl([...flags, ...wholeArguments(args)], io, { clock: realClock, random: realRandom() })
+  return runCtl([...flags, ...wholeArguments(args)], io, {
+    clock: realClock,
+    random: realRandom(),
+    objectOfKey: async (key) =>
+      (await import('../../kube/insight/rewind/target-of-key.ts')).targetOfKey(key),
+  })
 }
 
 /** Without endpoints, a command reaches the `up` of this folder, or this machine's member. */

@@ -5,7 +5,7 @@ import type { Condition } from '../../kube/api/generated/meta.ts'
 import { conditionOf } from '../../kube/api/objects/conditions.ts'
 import { isDeleting, keyOf } from '../../kube/api/objects/resource.ts'
 import { show, type OutputFormatFlag } from '../printer.ts'
-import { openHub, type FederationHubFlags } from '../../kube/addons/federation/commands/hub.ts'
+import { openHub, type FederationHubFlags } from '../../kube/federation/hub.ts'
 
 const EXIT_NOT_READY = 3
 const CLUSTER_HEAD = ['cluster', 'status', 'version', 'server', 'labels']

@@ -35,7 +35,7 @@ function joinCommand(): Command {
     )
     .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)
     .action(async (name: string, _: object, command: Command) => {
-      const { joinHub } = await import('../../kube/addons/federation/commands/join.ts')
+      const { joinHub } = await import('../../kube/federation/join.ts')
       const json = await joinHub(name, command.optsWithGlobals())
       await report(
         command,
@@ -55,7 +55,7 @@ function leaveCommand(): Command {
     .option('--keep-copies', 'keep the copied objects; this also works for an unreachable cluster')
     .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)
     .action(async (name: string, _: object, command: Command) => {
-      const { leaveHub } = await import('../../kube/addons/federation/commands/leave.ts')
+      const { leaveHub } = await import('../../kube/federation/leave.ts')
       const json = await leaveHub(name, command.optsWithGlobals())
       const copies = json.keptCopies ? 'keep running' : 'are deleted'
       await report(command, json, `the cluster ${name} has left; its copies ${copies}`)

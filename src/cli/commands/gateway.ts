@@ -49,7 +49,9 @@ async function startGateway(flags: EtcdGatewayFlags): Promise<void> {
     const found = await discover(discoverySrv, discoverySrvName, insecureDiscovery)
     endpoints = found.map(readPlace)
   }
-  await (await import('../../store/gateway/gateway.ts')).runGateway(endpoints, listenAddr, retryDelay)
+  await (
+    await import('../../store/gateway/gateway.ts')
+  ).runGateway(endpoints, listenAddr, retryDelay)
 }
 
 function readStart(text: string): string {

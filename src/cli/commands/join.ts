@@ -15,13 +15,13 @@ import {
   type MachineSettings,
   type JoinSettings,
 } from '../../machines/settings/machine.ts'
-import type { RestorePointChoice } from '../../store/settings/backups.ts'
 import { NODE_SETTINGS } from '../../kube/settings/node.ts'
 import { readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { httpsUrl } from '../flags/read-argument.ts'
 import { withSettings } from '../flags/setting-options.ts'
 import { show, type OutputFormatFlag } from '../printer.ts'
 import { rootCommand, runCommand, withCommands } from '../run-command.ts'
+import type { RestorePointChoice } from '../../machines/settings/restore-point.ts'
 
 // What runs a machine is imported late, because every command loads this file.
 

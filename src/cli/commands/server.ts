@@ -1,5 +1,5 @@
 import { errorText, UsageError } from '../../base/index.ts'
-import { runMember } from '../../store/process/run-member.ts'
+import { runServer } from '../../machines/member/run-server.ts'
 import { KEELSON_VERSION } from '../../os/program/version.ts'
 import { API_VERSION } from '../../store/server/index.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'
@@ -8,7 +8,7 @@ const EXIT_FAILED = 1
 const EXIT_USAGE = 2
 
 /** `keelson server`: runs one member until it is signalled. Resolves with the exit status. */
-export async function runServer(args: readonly string[]): Promise<number> {
+export async function runServerCommand(args: readonly string[]): Promise<number> {
   const ask = await parseServerFlags(args, process.env)
   switch (ask.type) {
     case 'version':
@@ -22,7 +22,7 @@ export async function runServer(args: readonly string[]): Promise<number> {
       return EXIT_USAGE
     case 'run':
       setProcessName(process.env['KEELSON_PROCESS_NAME'])
-      return runMember(ask).catch((error: unknown) => {
+      return runServer(ask).catch((error: unknown) => {
         console.error(`keelson server: ${errorText(error)}`)
         return error instanceof UsageError ? EXIT_USAGE : EXIT_FAILED
       })

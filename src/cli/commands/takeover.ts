@@ -1,6 +1,5 @@
 import { Command, Option } from 'commander'
 import { printable, UsageError } from '../../base/index.ts'
-import type { HealthFinding } from '../../kube/health/finding.ts'
 import { INIT_SETTINGS } from '../../machines/settings/machine.ts'
 import { without, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { confirm } from '../confirm.ts'
@@ -9,6 +8,7 @@ import { connect } from '../flags/cluster.ts'
 import { directory, duration } from '../flags/read-argument.ts'
 import { addFlags } from '../flags/setting-options.ts'
 import { write, type OutputFormatFlag } from '../printer.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 // What moves a machine is imported late, because every command loads this file.
 

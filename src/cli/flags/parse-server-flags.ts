@@ -2,16 +2,16 @@ import { Command, CommanderError, Option } from 'commander'
 import { UsageError } from '../../base/index.ts'
 import { bool } from '../../base/settings/kinds.ts'
 import { OLD_FLAGS } from '../../store/settings/old-flags.ts'
-import {
-  readServerSetup,
-  type ServerSettingsWithWarnings,
-} from '../../store/settings/server-sources.ts'
-import { SERVER_SETTINGS } from '../../store/settings/server.ts'
 import { addFlags } from './setting-options.ts'
+import {
+  SERVER_SETTINGS,
+  readServerSetup,
+  type ServerSetup,
+} from '../../machines/member/settings.ts'
 
 /** What the command line asks for. */
 export type ParsedServerArguments =
-  | ({ readonly type: 'run' } & ServerSettingsWithWarnings)
+  | ({ readonly type: 'run' } & ServerSetup)
   | { readonly type: 'version' }
   | { readonly type: 'help'; readonly text: string }
   | { readonly type: 'refused'; readonly message: string }
@@ -37,8 +37,8 @@ export async function parseServerFlags(
   } catch (error) {
     if (!(error instanceof CommanderError || error instanceof UsageError)) throw error
     if ('code' in error && error.code === 'commander.helpDisplayed') {
-      const { examplesHelp } = await import('../examples-help.ts')
-      return { type: 'help', text: command.helpInformation() + examplesHelp(command.name()) }
+      const { examplesOf } = await import('../examples-help.ts')
+      return { type: 'help', text: command.helpInformation() + examplesOf(command.name()) }
     }
     return { type: 'refused', message: error.message.replace(/^error: /, '') }
   }

@@ -1,5 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hasCopy, isCuttingOver, MoveError, type EtcdMoveStatus } from '../../store/move/protocol.ts'
+import {
+  hasCopy,
+  isCuttingOver,
+  MoveError,
+  type EtcdMoveStatus,
+} from '../../store/move/protocol.ts'
 import { write } from '../printer.ts'
 import type { EtcdMoveDataDirFlag } from './flags.ts'
 import { EtcdMoveSocketClient, POLL_MS } from './member.ts'

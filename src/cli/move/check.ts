@@ -1,7 +1,7 @@
 import { UsageError } from '../../base/index.ts'
 import { verdictsOf } from '../../kube/health/finding.ts'
-import { checkSettings } from '../../store/process/check-settings.ts'
-import { dataDirOf } from '../../store/settings/member/member-options.ts'
+import { checkServerSettings } from '../../machines/member/check-settings.ts'
+import { dataDirOf } from '../../store/settings/options/member-options.ts'
 import { checkMove } from '../../store/move/check.ts'
 import { showFindings } from '../findings.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'
@@ -15,7 +15,7 @@ export async function runCheck(args: readonly string[], output: OutputFormatFlag
   if (setup.type !== 'run' || setup.flags.moveFrom.length === 0) {
     throw new UsageError("give the flags of keelson server, with etcd's client URLs in --move-from")
   }
-  await checkSettings(setup.flags)
+  await checkServerSettings(setup.flags)
   const status = await new EtcdMoveSocketClient(dataDirOf(setup.flags))
     .status()
     .catch(() => undefined)

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorText, printable, UsageError } from '../../base/index.ts'
-import { findingText, NOT_CHECKED } from '../../kube/health/finding.ts'
 import {
   hasCopy,
   MoveError,
@@ -13,6 +12,7 @@ import type { EtcdMoveCutOverFlags } from './flags.ts'
 import { EtcdMoveSocketClient, POLL_MS } from './member.ts'
 import { memberText, printFailure, printStatus, progressText } from './status.ts'
 import { EtcdStopCommand } from './stop-command.ts'
+import { NOT_CHECKED, findingText } from '../../base/health/finding.ts'
 
 const TIMEOUT_MS = { command: 30_000, byHand: 300_000 }
 /** A stop command that has failed may have stopped etcd all the same, as on a second run. */

@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { HealthFinding } from '../../kube/health/finding.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
 import { CHECK_MS, MOVE_SOCKET, MoveError } from '../../store/move/protocol.ts'
 import type {
@@ -8,6 +7,7 @@ import type {
   EtcdMoveStatus,
   EtcdMoveCommandRequest,
 } from '../../store/move/protocol.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** The pause between two questions while a command waits. */
 export const POLL_MS = 20

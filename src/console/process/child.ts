@@ -4,16 +4,19 @@ import type { Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { ConsoleServer, type ConsoleStoreTarget } from '../server/index.ts'
 import type { ApiServerConnectionConfig, KubeCredentials } from '../../kube/client/access.ts'
-import type { HealthFinding } from '../../kube/health/finding.ts'
 import { realClock, runProgram } from '../../os/index.ts'
 import { TlsAcceptor } from '../../rpc/index.ts'
 import { memberLog } from '../../kube/control-plane/child/member-log.ts'
-import { runChild, type ChildConnectionAcceptors } from '../../kube/control-plane/child/run-child.ts'
+import {
+  runChild,
+  type ChildConnectionAcceptors,
+} from '../../kube/control-plane/child/run-child.ts'
 import { ask } from '../../rpc/json-socket/index.ts'
-import { MEMBER_FILES } from '../../machines/layout/machine.ts'
 import { FAULTS_COMMAND, MAIN } from '../../os/program/program-path.ts'
-import { acceptorLog } from '../../store/settings/member/listener-options.ts'
+import { acceptorLog } from '../../store/settings/options/listener-options.ts'
 import { CONSOLE_SOCKET, type ConsoleSetup } from './setup.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { MEMBER_FILES } from '../../store/process/enclosing-dirs.ts'
 
 /** The owner of the data directory can issue this certificate anyway. It outlasts a session. */
 const OWNER = { name: 'admin', groups: ['system:masters'], days: 1 }

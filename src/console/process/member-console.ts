@@ -5,12 +5,16 @@ import { realClock } from '../../os/index.ts'
 import { serveJson } from '../../rpc/json-socket/index.ts'
 import { close, type SupervisedComponent } from '../../os/supervisor/index.ts'
 import { superviseChild } from '../../kube/control-plane/child/member-child.ts'
-import type { ServerSettings } from '../../store/settings/server.ts'
-import { browserTls } from '../../store/settings/member/server-tls.ts'
+import { browserTls } from '../../store/settings/options/server-tls.ts'
 import { OneTimeConsoleLinks } from './links.ts'
 import { CONSOLE_COMMAND, CONSOLE_SOCKET, type ConsoleSetup } from './setup.ts'
+import type { MemberSettings } from '../../store/settings/member-settings.ts'
+import type { ControlPlaneSettings } from '../../kube/settings/control-plane.ts'
+import type { ConsoleSettings } from './settings.ts'
 
 const WILDCARD = /^(https?:\/\/)(0\.0\.0\.0|\[[0:]+\])(?=:)/
+
+type ConsoleHostSettings = MemberSettings & ControlPlaneSettings & ConsoleSettings
 
 interface MemberConsoleDirs {
   readonly dataDir: string
@@ -19,7 +23,7 @@ interface MemberConsoleDirs {
 
 /** Serves `--listen-console-urls`. The member binds the ports, and starts a child on first use. */
 export function ownConsole(
-  flags: ServerSettings,
+  flags: ConsoleHostSettings,
   folders: MemberConsoleDirs,
   log: Log,
 ): SupervisedComponent<{ close(): Promise<void> }> {
@@ -27,7 +31,7 @@ export function ownConsole(
 }
 
 async function serve(
-  flags: ServerSettings,
+  flags: ConsoleHostSettings,
   { dataDir, keysDir }: MemberConsoleDirs,
   log: Log,
   signal: AbortSignal,

@@ -4,8 +4,8 @@ import { isTrue } from '../api/objects/conditions.ts'
 import type { PrometheusMetric } from '../apiserver/index.ts'
 import type { ControllerMetrics } from '../client/runner/runner.ts'
 import { zoneOf } from '../controllers/nodes/eviction-pace.ts'
-import type { HealthFinding } from '../health/finding.ts'
 import type { RunningScheduler } from '../scheduler/scheduler.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 type ControllerMetricName = Exclude<keyof ControllerMetrics, 'name'>
 

@@ -43,7 +43,6 @@ import {
 import type { ClusterCaCertificates } from '../controllers/apiserver/authentication-trust.ts'
 import type { AddControllers } from '../controllers/manager.ts'
 import { judgeCluster, NODE_EVENTS, NODE_LEASES } from '../health/cluster.ts'
-import type { HealthFinding } from '../health/finding.ts'
 import { runScheduler, SCHEDULER_LEASE, type RunningScheduler } from '../scheduler/scheduler.ts'
 import {
   claimMetrics,
@@ -58,6 +57,7 @@ import { followDepartures } from './departures.ts'
 import { followStops } from './heartbeats/stops.ts'
 import { withRootCa } from './root-ca.ts'
 import { seedRoles } from './seed-roles.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** The user of the bootstrap, and of the controllers that upstream runs inside kube-apiserver. */
 export const API_SERVER_USER = 'keelson-controllers'

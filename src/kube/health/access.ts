@@ -11,7 +11,9 @@ import {
 import { isOfMember } from '../api/objects/credentials/machines.ts'
 import { splitKubeletVersion } from '../api/version.ts'
 import type { KubeClient } from '../client/kube-client.ts'
-import { notChecked, verdictsOf, type HealthFinding } from './finding.ts'
+import { verdictsOf } from './finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
 
 /** The resources whose writer decides what a pod mounts. */
 const WORKLOADS = new Set([

@@ -2,7 +2,6 @@
 import type { Lease } from '../api/generated/coordination.ts'
 import type { ConfigMap, Event, Node } from '../api/generated/core.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../api/generated/core.ts'
-import type { HealthFinding } from './finding.ts'
 import { manifestsFinding } from './manifests.ts'
 import {
   judgeNodes,
@@ -12,6 +11,7 @@ import {
   type HealthCheckTime,
 } from './nodes.ts'
 import { judgeVolumes } from './volumes.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** The namespace of the nodes' Leases. */
 export const NODE_LEASES = 'kube-node-lease'

@@ -1,69 +1,13 @@
 import { FINDING_CODES, type FindingCode } from './codes.ts'
-
-/** The code of a check that could not run, or not to its end. It says nothing of the cluster. */
-export const NOT_CHECKED = 'NotChecked'
-
-/** What a finding is about: an object, which may not exist, or a `Member` of the store. */
-export interface HealthFindingSubject {
-  readonly kind: string
-  readonly namespace?: string | undefined
-  readonly name: string
-  /** Such as a key or a port. */
-  readonly part?: string | undefined
-}
-
-/** What one check has found. */
-export interface HealthFinding {
-  readonly check: string
-  /**
-   * A `failure` stops a member, a node, a volume or the backups. A `warning` may, or costs less.
-   */
-  readonly level: 'ok' | 'warning' | 'failure'
-  /** A stable name for programs, the same in every view. Another release may send unknown ones. */
-  readonly code: string
-  /** Missing if the finding is about the whole cluster, or about this host. */
-  readonly subject?: HealthFindingSubject | undefined
-  /** The cause, in whole sentences that need no label. No program may branch on it. */
-  readonly message: string
-  /**
-   * What to do, as a clause that can follow a label or a semicolon: a command after the word `run`,
-   * or else advice. For `NotChecked` it begins with the reason.
-   */
-  readonly remedy?: string
-}
-
-type HealthFindingFactory = (code: FindingCode, message: string, remedy?: string) => HealthFinding
-
-/** Creates the findings of one check. */
-export interface HealthFindingFactories {
-  readonly ok: (message: string) => HealthFinding
-  /** Has the level `ok`, but a code of its own. */
-  readonly hint: HealthFindingFactory
-  readonly warning: HealthFindingFactory
-  readonly failure: HealthFindingFactory
-}
+import {
+  NOT_CHECKED,
+  notChecked,
+  verdictsWith,
+  type HealthFinding,
+} from '../../base/health/finding.ts'
 
 /** The makers of findings for the check of that name. */
-export function verdictsOf(check: string): HealthFindingFactories {
-  const at =
-    (level: HealthFinding['level']): HealthFindingFactory =>
-    (code, message, remedy) => ({ check, level, code, message, ...(remedy && { remedy }) })
-  return {
-    ok: (message) => at('ok')('Ok', message),
-    hint: at('ok'),
-    warning: at('warning'),
-    failure: at('failure'),
-  }
-}
-
-/** The result of a check that could not run. */
-export function notChecked(
-  check: string,
-  reason: string,
-  message: string = `Keelson could not check the ${check}.`,
-): HealthFinding {
-  return verdictsOf(check).warning(NOT_CHECKED, message, reason)
-}
+export const verdictsOf = verdictsWith<FindingCode>
 
 /** The result of checks that need the files of a member, in a view that lacks those. */
 export function leftToStatus(checks: string): HealthFinding {
@@ -73,26 +17,4 @@ export function leftToStatus(checks: string): HealthFinding {
 /** Whether a check has run, and has found something that is broken now. Every view lists these. */
 export function isFault({ level, code }: HealthFinding): boolean {
   return level !== 'ok' && code !== NOT_CHECKED && FINDING_CODES[code]?.mark === undefined
-}
-
-/** Whether a finding makes `status` or `doctor` exit with 1. */
-export function failsCheck({ level }: HealthFinding, isStrict = false): boolean {
-  return level === 'failure' || (level === 'warning' && isStrict)
-}
-
-/** The same in all views of one fault. */
-export function identityOf({ code, subject }: Pick<HealthFinding, 'code' | 'subject'>): string {
-  const path = [subject?.kind, subject?.namespace, subject?.name].filter(Boolean).join('/')
-  return path === '' ? code : `${code} of ${path}`
-}
-
-/** What to call a finding's `remedy`. */
-export function remedyLabel({ code }: Pick<HealthFinding, 'code'>): string {
-  return code === NOT_CHECKED ? 'Reason' : 'Advice'
-}
-
-/** A finding in one line, without a final period. */
-export function findingText({ message, remedy }: HealthFinding): string {
-  const cause = message.replace(/\.$/, '')
-  return remedy === undefined ? cause : `${cause}; ${remedy}`
 }

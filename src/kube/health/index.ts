@@ -1,8 +1,7 @@
 /**
- * kube/health: the checks of a running cluster. Each exists once, here. `status`, `doctor`, `why`,
- * `plan`, the console and the metrics are views of their findings.
+ * kube/health: the checks of a running cluster's objects. Each exists once, here. `status`,
+ * `doctor`, `why`, `plan`, the console and the metrics are views of their findings.
  *
- * A check is a pure function of objects or of the members' answers. Only `read.ts`, `members.ts`
- * and `store.ts` send requests, and none of them writes.
+ * A check is a pure function of objects. Only `read.ts` sends requests, and it never writes.
  */
-export type { HealthFinding, HealthFindingSubject } from './finding.ts'
+export type { HealthFinding, HealthFindingSubject } from '../../base/health/finding.ts'

@@ -1,7 +1,8 @@
 // The check of the folders of `--manifests`. Pure.
 import { INVENTORIES, manifestProblemText } from '../api/objects/reports/manifests.ts'
 import type { KubeObject } from '../api/objects/resource.ts'
-import { verdictsOf, type HealthFinding } from './finding.ts'
+import { verdictsOf } from './finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** Undefined unless the object is the inventory of a folder with problems. */
 export function manifestsFinding(object: KubeObject): HealthFinding | undefined {

@@ -9,7 +9,8 @@ import { timeOfEvent } from '../api/objects/events.ts'
 import { heartbeatOf } from '../client/heartbeat.ts'
 import { isSuspected } from '../client/node-liveness.ts'
 import type { FindingCode } from './codes.ts'
-import { verdictsOf, type HealthFinding } from './finding.ts'
+import { verdictsOf } from './finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** By then a dead node is no longer Ready. */
 const SUSPICION_MS = 60_000

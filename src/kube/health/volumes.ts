@@ -17,7 +17,8 @@ import {
   type VolumeFullness,
 } from '../api/objects/reports/disk-space.ts'
 import { keyOf, type ObjectName } from '../api/objects/resource.ts'
-import { verdictsOf, type HealthFinding } from './finding.ts'
+import { verdictsOf } from './finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** The reasons of the condition `Replicated` with which no pod runs until a user has chosen. */
 const QUESTIONS = ['BackupIsNewer', 'NewerCopyIsAway'] as const

@@ -1,4 +1,9 @@
-import { addressText, boundsOf, parseNetwork, type IpAddressFamily } from '../../base/net/addresses.ts'
+import {
+  addressText,
+  boundsOf,
+  parseNetwork,
+  type IpAddressFamily,
+} from '../../base/net/addresses.ts'
 
 /** An address range. Its texts are computed from numbers, so they are safe in a rule or command. */
 export interface Subnet {

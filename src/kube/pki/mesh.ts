@@ -10,7 +10,13 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from '@peculiar/x509'
-import { algorithm, authorityValidity, keyText, newKeys, readKeys } from '../../base/pki/certificates.ts'
+import {
+  algorithm,
+  authorityValidity,
+  keyText,
+  newKeys,
+  readKeys,
+} from '../../base/pki/certificates.ts'
 import { BACKDATE_MS } from '../api/objects/credentials/signing-requests.ts'
 import { literalName, signLeaf } from './leaf.ts'
 

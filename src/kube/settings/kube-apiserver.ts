@@ -1,5 +1,13 @@
 import { CONTROL_PLANE_SETTINGS, SECURITY_SETTINGS } from './control-plane.ts'
-import { address, between, bool, file, growingList, list, named } from '../../base/settings/kinds.ts'
+import {
+  address,
+  between,
+  bool,
+  file,
+  growingList,
+  list,
+  named,
+} from '../../base/settings/kinds.ts'
 import { ETCD_SETTINGS } from './object-serve.ts'
 import { grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 

@@ -1,6 +1,11 @@
 import { resolve } from 'node:path'
 import { directory, file, growingList, named, splitList, want } from '../../base/settings/kinds.ts'
-import { declare, grouped, type DeclareSetting, type ParsedSettings } from '../../base/settings/setting.ts'
+import {
+  declare,
+  grouped,
+  type DeclareSetting,
+  type ParsedSettings,
+} from '../../base/settings/setting.ts'
 
 /** A registry's name becomes that of a folder. */
 const HOST = /^[a-z0-9][-a-z0-9.]*(:\d+)?$/

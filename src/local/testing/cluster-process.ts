@@ -7,7 +7,7 @@ import {
   type TempFolderNotice,
 } from './protocol/index.ts'
 
-const MAIN = fileURLToPath(new URL('../cli/main.js', import.meta.url))
+const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url))
 const STOPPED = 'the cluster was stopped'
 
 /** The child process that holds a cluster. It keeps the test alive only while a call is open. */

@@ -1,10 +1,17 @@
-import { BACKUP_SETTINGS, type RestorePointChoice } from '../../store/settings/backups.ts'
+import { BACKUP_SETTINGS } from '../../store/settings/backups.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { HISTORY_SETTINGS } from '../../kube/settings/history.ts'
 import { between, directory, named, oneOf, toggle } from '../../base/settings/kinds.ts'
 import { K3S_FILE_SETTINGS } from '../../kube/settings/like.ts'
 import { AGENT_SETTINGS } from '../../kube/settings/node.ts'
-import { argumentsOf, declare, readSettings, without, type ParsedSettings } from '../../base/settings/setting.ts'
+import {
+  argumentsOf,
+  declare,
+  readSettings,
+  without,
+  type ParsedSettings,
+} from '../../base/settings/setting.ts'
+import type { RestorePointChoice } from '../../machines/settings/restore-point.ts'
 
 /** The largest cluster that Kubernetes supports. */
 export const NODES_MAX = 5000

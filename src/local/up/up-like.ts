@@ -8,9 +8,18 @@ import { makeFolder, replaceFile } from '../../os/index.ts'
 import { parseFile } from '../../machines/layout/machine-dir.ts'
 import { LIKE_FILE } from '../../machines/layout/node-names.ts'
 import { K3S } from '../../kube/control-plane/like-k3s/index.ts'
-import { overriddenLines, refuseK3sFlags, unusedLines } from '../../machines/like-k3s/k3s-verdict.ts'
+import {
+  overriddenLines,
+  refuseK3sFlags,
+  unusedLines,
+} from '../../machines/like-k3s/k3s-verdict.ts'
 import { NO_K3S_CONFIG } from '../../kube/settings/like.ts'
-import { flagsOf, joinGiven, readSettings, type GivenSettingTexts } from '../../base/settings/setting.ts'
+import {
+  flagsOf,
+  joinGiven,
+  readSettings,
+  type GivenSettingTexts,
+} from '../../base/settings/setting.ts'
 import { UP_SETTINGS, type UpSettings } from './settings.ts'
 
 type UpWarningCallback = (text: string) => void

@@ -14,13 +14,20 @@ import { checkAccess, locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import { bytesOf, originNow } from './over-client.ts'
 import { localVolumes, type VolumeJobReport } from './volumes/cluster.ts'
 import { readProtections } from './volumes/protections.ts'
-import { passwordGuard } from './repository/password-check.ts'
 import { repositoryAt } from './repository/repository.ts'
 import { saveVolumes } from './volumes/save.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../layout/service-environment.ts'
 import { backupSettingsOf } from '../find-cluster/backup-settings.ts'
-import { adminClient, storeAccess, withStore, type AdminStoreAccess } from '../find-cluster/clients.ts'
+import {
+  adminClient,
+  storeAccess,
+  withStore,
+  type AdminStoreAccess,
+} from '../find-cluster/clients.ts'
 import type { LocalKeelsonInstallation } from '../find-cluster/own-cluster.ts'
+import { passwordGuard } from '../../store/backup/password/password-check.ts'
+import { lockOf } from './repository/password-check.ts'
+import { placeOf } from './repository/repository-files.ts'
 
 const NO_KEYS =
   "warning: the Kubernetes API's keys are not saved, " +
@@ -113,7 +120,9 @@ export async function backUp(
     const hasApi = existsSync(cluster.keysDir)
     const hasKeys = hasApi && target.hasKeys
     tell(`saving the store${hasKeys ? ' and its keys' : ''} in ${location.url}`)
-    const checkPassword = repository && passwordGuard(repository, origin, signal)
+    const checkPassword =
+      repository &&
+      passwordGuard(placeOf(repository, signal), lockOf(repository, signal), origin, signal)
     const order = {
       origin,
       passwordFile,

@@ -31,11 +31,11 @@ import {
 import { ifExists } from '../../os/index.ts'
 import { listIds } from './repository/files.ts'
 import { changeLedger } from '../../store/backup/verify/ledger-file.ts'
-import { isSnapshot, planPasswordChange } from '../../store/backup/jobs/password-rules.ts'
+import { isSnapshot, planPasswordChange } from '../../store/backup/password/password-rules.ts'
 import type {
   PasswordChangeState,
   PasswordChangeStep,
-} from '../../store/backup/jobs/password-rules.ts'
+} from '../../store/backup/password/password-rules.ts'
 import { folderIn, placeOf } from './repository/repository-files.ts'
 import { repositoryAt, repositoryForNodes } from './repository/repository.ts'
 import { withDerivedPassword } from './repository/repository.ts'

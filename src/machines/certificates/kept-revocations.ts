@@ -4,10 +4,10 @@ import { encodeJson, parseRecord } from '../../base/index.ts'
 import { ConfigMap } from '../../kube/api/generated/core.ts'
 import { missingFrom, REVOCATIONS } from '../../kube/api/objects/revocations.ts'
 import type { RevocationData } from '../../kube/api/objects/revocations.ts'
-import { RESTORE_BUMP } from '../../kube/api/objects/volume-phase.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { replaceFile, textOrEmpty } from '../../os/index.ts'
 import { FILES } from '../layout/machine-dir.ts'
+import { RESTORE_BUMP } from '../../base/backups/restore-bump.ts'
 
 /** The ConfigMap as a member has last seen it. */
 interface CachedRevocations {

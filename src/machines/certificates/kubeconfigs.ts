@@ -8,8 +8,8 @@ import {
 } from '../../kube/control-plane/node-kubeconfig.ts'
 import type { ApiCertificateSubject } from '../../kube/pki/index.ts'
 import { UP_FILES } from '../layout/installed-dir.ts'
-import { MEMBER_FILES } from '../layout/machine.ts'
 import { noteIssuedUser } from '../layout/issued-users.ts'
+import { MEMBER_FILES } from '../../store/process/enclosing-dirs.ts'
 
 /** The directory of `keelson up` or `init`, and what replaces its keys and its server. */
 interface KubeconfigSourceOptions {

@@ -2,12 +2,7 @@
 import type { Node } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import { SIMULATED_LABEL } from '../../kube/api/objects/simulated.ts'
-import {
-  isAfter,
-  REPORT,
-  type CaRotationOrder,
-  type CaRotationReport,
-} from './order.ts'
+import { isAfter, REPORT, type CaRotationOrder, type CaRotationReport } from './order.ts'
 
 /** The machines of a cluster. */
 export interface CaRotationMachines {

@@ -10,13 +10,7 @@ import { anchorsIn } from '../../rpc/index.ts'
 import { knownApiServers } from '../agent/api-servers.ts'
 import type { NodeSettings } from '../../kube/settings/node.ts'
 import { commandClient } from '../layout/discovery.ts'
-import {
-  FILES,
-  readCa,
-  readMemberRecord,
-  readNodeRecord,
-  readPair,
-} from '../layout/machine-dir.ts'
+import { FILES, readCa, readMemberRecord, readNodeRecord, readPair } from '../layout/machine-dir.ts'
 import { PORTS, urlOf } from '../layout/machine.ts'
 import { cloneCause, markClone, reportClone, type DuplicateMachine } from './stand-back.ts'
 

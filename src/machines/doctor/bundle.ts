@@ -13,8 +13,8 @@ import { ownAccess } from '../certificates/member-credentials.ts'
 import { commandClient } from '../layout/discovery.ts'
 import { readMemberRecord, readNodeRecord } from '../layout/machine-dir.ts'
 import { KEELSON_VERSION } from '../../os/program/version.ts'
-import type { HealthFinding } from '../../kube/health/finding.ts'
 import { clientOf, gatherReach } from '../status/joined.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 const PROGRAM_MS = 30_000
 const COMMANDS = {

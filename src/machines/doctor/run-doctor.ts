@@ -24,13 +24,7 @@ import { judgeNewRanges, judgeRanges } from './host-checks/addresses.ts'
 import { gatherAgent, judgeAgent } from '../status/agent.ts'
 import { isUpRunning, ownClusters } from '../find-cluster/index.ts'
 import { gatherDisk, judgeDisk } from './host-checks/disk.ts'
-import {
-  isFault,
-  NOT_CHECKED,
-  notChecked,
-  verdictsOf,
-  type HealthFinding,
-} from '../../kube/health/finding.ts'
+import { isFault, verdictsOf } from '../../kube/health/finding.ts'
 import { clientOf, gatherCertificates, gatherReach, judgeReach } from '../status/joined.ts'
 import { checkHost, checkNewHost, checkVoterHost } from './host-checks/machine-checks.ts'
 import { gatherKernel, judgeKernel, judgeResolver } from './host-checks/system.ts'
@@ -40,6 +34,7 @@ import { checkForRealNodes, NOT_LINUX } from './host-checks/up-checks.ts'
 import { judgeCertificates } from '../../store/health/certificates.ts'
 import { readMetrics } from '../../store/health/read-metrics.ts'
 import { checkStore, type EtcdClusterHealth } from '../../store/health/store.ts'
+import { NOT_CHECKED, type HealthFinding, notChecked } from '../../base/health/finding.ts'
 
 /** What was checked, and what was found. */
 export interface DoctorReport {

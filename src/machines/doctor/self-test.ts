@@ -4,11 +4,12 @@ import { CriClient, hasStatus } from '../../kube/node/cri/client.ts'
 import { ownAccess } from '../certificates/member-credentials.ts'
 import { readMemberRecord, readNodeRecord } from '../layout/machine-dir.ts'
 import { troublesOf } from '../../kube/health/nodes.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { clientOf, gatherReach } from '../status/joined.ts'
 import { prove } from './self-test/prove.ts'
 import { askMember } from './self-test/request.ts'
 import { checkServingRequest } from './serving-request.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** A registry that says that it lacks this tag answers, and nothing is downloaded. */
 const ABSENT_IMAGE = 'docker.io/library/busybox:keelson-doctor'

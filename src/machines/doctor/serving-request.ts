@@ -8,8 +8,9 @@ import {
   SIGNERS,
 } from '../../kube/api/objects/credentials/signing-requests.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { FILES, readPair } from '../layout/machine-dir.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /**
  * A failure if the node in `dir` has no serving certificate because its request is not approved.

@@ -1,9 +1,9 @@
 import { existsSync, lstatSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { installedDir, UP_DIR, UP_FILES, UP_MARK } from '../layout/installed-dir.ts'
-import { MEMBER_FILES } from '../layout/machine.ts'
+import { installedDir, UP_DIR, UP_FILES } from '../layout/installed-dir.ts'
 import { ambiguity } from './choice.ts'
 import type { LocalKeelsonInstallation } from './own-cluster.ts'
+import { MEMBER_FILES, UP_MARK } from '../../store/process/enclosing-dirs.ts'
 
 /** The file by which each kind of directory is known. A member also has that of a node. */
 const MARKS = [
@@ -41,9 +41,12 @@ export async function findOwnCluster(dir?: string): Promise<LocalKeelsonInstalla
 
 /** Whether a member of `keelson up` has a process. */
 export async function isUpRunning(dir: string): Promise<boolean> {
-  const { UpClusterRemoteControl } = await import('../../local/up/control/local-members.ts')
-  const local = await UpClusterRemoteControl.open(dir).catch(() => undefined)
-  return local?.members.some(({ state }) => state !== 'stopped') ?? false
+  const { readRecord } = await import('../../store/process/local-cluster/index.ts')
+  const { findMembers } = await import('../../store/process/local-cluster/member-pid.ts')
+  const members = await readRecord(dir)
+    .then((record) => findMembers(dir, record.members))
+    .catch(() => [])
+  return members.some(({ state }) => state !== 'stopped')
 }
 
 /** As {@link findOwnCluster}, but rejects if there is none. */

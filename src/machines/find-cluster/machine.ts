@@ -3,10 +3,10 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { UsageError } from '../../base/index.ts'
 import { installedDir } from '../layout/installed-dir.ts'
-import { MEMBER_FILES } from '../layout/machine.ts'
 import { announce, findTarget, type CommandAccessNeeds, type ClusterTargetFlags } from './api.ts'
 import { targetText } from './choice.ts'
 import { ownClusters } from './find.ts'
+import { MEMBER_FILES } from '../../store/process/enclosing-dirs.ts'
 
 /** What such a command has chosen. */
 export interface MachineCommandTarget {

@@ -5,9 +5,10 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { printable } from '../../base/index.ts'
 import { installedDir } from '../layout/installed-dir.ts'
-import { MEMBER_FILES, PORTS, urlOf } from '../layout/machine.ts'
+import { PORTS, urlOf } from '../layout/machine.ts'
 import { ambiguity } from './choice.ts'
 import { upClusterHere } from './find.ts'
+import { MEMBER_FILES } from '../../store/process/enclosing-dirs.ts'
 
 const LOOPBACK = '127.0.0.1'
 

@@ -8,12 +8,7 @@ import { CLUSTER_SETTINGS, type InitCommandSettings } from '../settings/machine.
 import { flagsOf, type GivenSettingTexts } from '../../base/settings/setting.ts'
 import { FILES, readUnfinishedRestore } from '../layout/machine-dir.ts'
 import type { MachineRecord } from '../layout/machine.ts'
-import {
-  assertKeysDecided,
-  memberSetup,
-  memberGivenOf,
-  rangesOf,
-} from '../process/member-flags.ts'
+import { assertKeysDecided, memberSetup, memberGivenOf, rangesOf } from '../process/member-flags.ts'
 import { apiAddressOf, checkNewMember, claimNewMachine, prepare } from './prepare.ts'
 import type { PreparedMachine } from '../process/open-machine.ts'
 import type { MachineSetupFlags } from './prepare.ts'
@@ -27,11 +22,7 @@ import {
 } from '../layout/ranges.ts'
 import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 import { withSettings } from '../settings/apply.ts'
-import {
-  NO_SETTINGS,
-  valuesIn,
-  type ClusterSettingValues,
-} from '../settings/cluster-values.ts'
+import { NO_SETTINGS, valuesIn, type ClusterSettingValues } from '../settings/cluster-values.ts'
 import { serviceVariables } from '../layout/service-environment.ts'
 import { describePorts } from '../layout/ports.ts'
 

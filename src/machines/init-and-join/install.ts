@@ -29,9 +29,10 @@ import {
   UNIT_FILE,
   unitText,
 } from '../layout/unit.ts'
-import { findingText, type HealthFinding } from '../../kube/health/finding.ts'
 import { checkServingRequest } from '../doctor/serving-request.ts'
 import type { MachineSetupFlags } from './prepare.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { findingText } from '../../base/health/finding.ts'
 
 const SYSTEM_PATH = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 const READY_MS = 600_000

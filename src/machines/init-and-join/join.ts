@@ -5,7 +5,6 @@ import { UsageError } from '../../base/index.ts'
 import { ConfigMap } from '../../kube/api/generated/core.ts'
 import { SETTINGS } from '../../kube/api/objects/revocations.ts'
 import { hasStatus } from '../../kube/client/kube-client.ts'
-import { findingText } from '../../kube/health/finding.ts'
 import { realClock, textOrEmpty } from '../../os/index.ts'
 import { prepareMachine } from '../agent/host.ts'
 import type { JoinSettings } from '../settings/machine.ts'
@@ -30,6 +29,7 @@ import { expiryOf } from '../certificates/renewal.ts'
 import { withSettings } from '../settings/apply.ts'
 import { settingsIn } from '../settings/stored.ts'
 import { newest, type ClusterSettings } from '../settings/cluster-values.ts'
+import { findingText } from '../../base/health/finding.ts'
 
 const EXPIRED =
   "the node's certificate has expired by this machine's clock; " +
@@ -151,9 +151,7 @@ export async function joinAsMember(
   await unpackBundle(dir, bundle)
   await checkNewMember(machine, flags)
   await warnOfCertificates(machine, url)
-  const peers = await (
-    await import('../process/membership.ts')
-  ).addLearner(machine, bundle.ip)
+  const peers = await (await import('../process/membership.ts')).addLearner(machine, bundle.ip)
   return { ...machine, member: { ...machine.member, peers } }
 }
 

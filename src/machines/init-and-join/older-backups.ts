@@ -4,7 +4,7 @@ import { sha1 } from '../../os/index.ts'
 import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import type { MachineWithMember } from '../layout/machine.ts'
 import { memberBackupSettings, memberSetup } from '../process/member-flags.ts'
-import { memberOptions } from '../../store/settings/member/member-options.ts'
+import { memberOptions } from '../../store/settings/options/member-options.ts'
 import { newCluster, parseInitialCluster } from '../../store/state/membership/index.ts'
 
 const LOOK_MS = 5000

@@ -3,15 +3,13 @@ import { join } from 'node:path'
 import { textOrEmpty } from '../../os/index.ts'
 import { CONFIG_FILE, MACHINE_DIR } from '../settings/machine-paths.ts'
 import { configOf, UNIT_FILE } from './unit.ts'
+import { UP_MARK } from '../../store/process/enclosing-dirs.ts'
 
 /** The default data directory of `keelson up`. */
 export const UP_DIR = 'data'
 
 /** Where that directory has the administrator's kubeconfig and the API's keys. */
 export const UP_FILES = { kubeconfig: 'kubeconfig', keys: 'object-keys' } as const
-
-/** The file by which a directory of `up` is known. Any other folder may be called `data` too. */
-export const UP_MARK = 'cluster.json'
 
 /** For a command that serves both: the directory of `up`, unless only a machine's exists. */
 export async function upOrInstalledDir(): Promise<string> {

@@ -8,8 +8,9 @@ import { anchorsIn } from '../../rpc/index.ts'
 import { ISSUED_USERS_FILE } from './issued-users.ts'
 import type { NodeSettings } from '../../kube/settings/node.ts'
 import { flagsOf, givenBy } from '../../base/settings/setting.ts'
-import { MEMBER_FILES, type MachineRecord, type MachineMemberRecord } from './machine.ts'
+import type { MachineRecord, MachineMemberRecord } from './machine.ts'
 import type { CachedClusterSettings } from '../settings/cluster-values.ts'
+import { MEMBER_FILES } from '../../store/process/enclosing-dirs.ts'
 
 /** The names in a machine's data directory. A `.pem` file holds a certificate and its key. */
 export const FILES = {

@@ -47,14 +47,6 @@ export interface MachineMemberRecord {
 /** A machine that runs a member. */
 export type MachineWithMember = MachineRecord & { readonly member: MachineMemberRecord }
 
-/** Where a member's data directory has its record, its kubeconfig, the API's keys and its store. */
-export const MEMBER_FILES = {
-  member: 'member.json',
-  kubeconfig: 'admin.kubeconfig',
-  keys: 'keys',
-  store: 'store',
-} as const
-
 /** The ports of a member. They are the same on every machine. */
 export const PORTS = { api: 6443, client: 2379, peer: 2380 } as const
 

@@ -40,8 +40,3 @@ export interface UpNodeView {
   readonly ip: string
   readonly state: 'ready' | 'not ready' | 'paused' | 'isolated' | 'stopped'
 }
-
-/** The names of `count` nodes, numbered from 1. */
-export function nodeNames(prefix: string, count: number): readonly string[] {
-  return Array.from({ length: count }, (_, at) => `${prefix}${at + 1}`)
-}

@@ -6,7 +6,11 @@ import { isWithin } from '../../os/index.ts'
 import { assertRoot } from '../agent/host.ts'
 import { discoverCa } from '../layout/discovery.ts'
 import { readNodeRecord } from '../layout/machine-dir.ts'
-import { K3S, likenessOf, type DistributionProfile } from '../../kube/control-plane/like-k3s/index.ts'
+import {
+  K3S,
+  likenessOf,
+  type DistributionProfile,
+} from '../../kube/control-plane/like-k3s/index.ts'
 import { refuseK3sFlags } from './k3s-verdict.ts'
 import { inForce, NO_SETTINGS } from '../settings/cluster-values.ts'
 import { K3S_FILE_SETTINGS, NO_K3S_CONFIG } from '../../kube/settings/like.ts'

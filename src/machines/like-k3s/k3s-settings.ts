@@ -8,7 +8,11 @@ import { isWithin, makeFolder, replaceFile } from '../../os/index.ts'
 import { NO_K3S_CONFIG } from '../../kube/settings/like.ts'
 import { CONFIG_KEYS, MEMBER_MACHINE_SETTINGS } from '../settings/machine.ts'
 import { NODE_SETTINGS } from '../../kube/settings/node.ts'
-import { joinGiven, type GivenSettingTexts, type SettingsTable } from '../../base/settings/setting.ts'
+import {
+  joinGiven,
+  type GivenSettingTexts,
+  type SettingsTable,
+} from '../../base/settings/setting.ts'
 import { translateKeys, type HostInterfaceAddresses } from './k3s-keys.ts'
 import { translateRegistries } from './k3s-registries.ts'
 import { readK3sValues, type K3sValues } from './k3s-sources.ts'

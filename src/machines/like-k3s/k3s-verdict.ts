@@ -1,7 +1,11 @@
 // Whether a command may go on with k3s's settings, and what it tells about them. Pure.
 import { isDeepStrictEqual } from 'node:util'
 import { UsageError } from '../../base/index.ts'
-import { readValue, type GivenSettingTexts, type SettingsTable } from '../../base/settings/setting.ts'
+import {
+  readValue,
+  type GivenSettingTexts,
+  type SettingsTable,
+} from '../../base/settings/setting.ts'
 import type { UnusedK3sKey } from './translation.ts'
 
 /** Throws for a flag that an ordinary cluster would ignore. */

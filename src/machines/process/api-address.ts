@@ -13,10 +13,10 @@ import {
 } from '../../kube/network/host/lan-address.ts'
 import type { Member } from '../../store/member/index.ts'
 import { realClock } from '../../os/index.ts'
-import type { MemberCompanion } from '../../store/process/components.ts'
 import { commandClient } from '../layout/discovery.ts'
 import { readCa } from '../layout/machine-dir.ts'
 import { urlOf, type MachineRecord } from '../layout/machine.ts'
+import type { MemberCompanion } from '../member/components.ts'
 
 const RENEW_MS = 1000
 /** A member that is killed or frozen loses the address after this long. */

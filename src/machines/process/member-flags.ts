@@ -1,16 +1,14 @@
 // The settings of `keelson server` with which a machine runs its member.
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../base/index.ts'
-import { checkChoices, checkRangesAndFiles } from '../../kube/control-plane/process/check-settings.ts'
+import {
+  checkChoices,
+  checkRangesAndFiles,
+} from '../../kube/control-plane/process/check-settings.ts'
 import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
 import type { BackupSettings } from '../../store/settings/backups.ts'
 import { withDefaults } from '../../store/settings/defaults.ts'
 import { MEMBER_MACHINE_SETTINGS, type MachineSettings } from '../settings/machine.ts'
-import {
-  readServerSetup,
-  SERVER_NAMES,
-  type ServerSettingsWithWarnings,
-} from '../../store/settings/server-sources.ts'
 import {
   absoluteTexts,
   givenBy,
@@ -21,6 +19,7 @@ import {
 import { FILES } from '../layout/machine-dir.ts'
 import { urlOf, type MachineMemberRecord } from '../layout/machine.ts'
 import { givenRanges, type ClusterCidrRanges } from '../layout/ranges.ts'
+import { readServerSetup, SERVER_NAMES, type ServerSetup } from '../member/settings.ts'
 
 /** An operator may override this. Learners that failed joins left must not block later ones. */
 const DEFAULTS: GivenSettingTexts = { 'max-learners': ['8'] }
@@ -86,13 +85,16 @@ export async function checkMemberHere(
   backups: NodeJS.ProcessEnv | 'here' | false,
 ): Promise<void> {
   const variables = typeof backups === 'object' ? backups : undefined
-  const { checkSettings } = await import('../../store/process/check-settings.ts')
+  const { checkServerSettings } = await import('../member/check-settings.ts')
   const cwd = process.cwd()
   // The member runs there, so a relative path starts there.
   process.chdir(dir)
   try {
-    const checked = await checkSettings((await memberSetup(dir, record, {}, variables)).flags)
-    if (backups !== false) await checked.backups?.check(variables)
+    const checked = await checkServerSettings((await memberSetup(dir, record, {}, variables)).flags)
+    if (variables !== undefined && checked.backups !== undefined) {
+      const { checkForService } = await import('../backups/service-check.ts')
+      await checkForService(checked.backups.plan, variables)
+    } else if (backups === 'here') await checked.backups?.check()
     await checkRangesAndFiles(checked.flags)
   } finally {
     process.chdir(cwd)
@@ -105,10 +107,10 @@ export function memberSetup(
   record: MachineMemberRecord,
   defaults: GivenSettingTexts = {},
   env: NodeJS.ProcessEnv = process.env,
-): Promise<ServerSettingsWithWarnings> {
+): Promise<ServerSetup> {
   const { ip, apiAddress, given } = record
   const own = Object.entries(ownFlags(dir, record)).map(([name, text]) => ({ [name]: [text] }))
-  const setUp = (all: GivenSettingTexts): Promise<ServerSettingsWithWarnings> =>
+  const setUp = (all: GivenSettingTexts): Promise<ServerSetup> =>
     readServerSetup(withDefaults('machine', all), env)
   if (record.isVoteOnly) return setUp(joinGiven(DEFAULTS, given, ...own))
   const backups = backupDefaults(given, env)

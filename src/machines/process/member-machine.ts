@@ -9,7 +9,7 @@ import { keepRenewed } from '../../kube/pki/renewal.ts'
 import { createFile, realClock } from '../../os/index.ts'
 import { listenOnDefaultPort } from '../../console/process/loopback.ts'
 import { likenessOf } from '../../kube/control-plane/like-k3s/index.ts'
-import { checkSettings } from '../../store/process/check-settings.ts'
+import { checkServerSettings } from '../member/check-settings.ts'
 import { keepMember } from '../../store/process/run-member.ts'
 import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { ProcessExitCause } from '../../os/supervisor/ending.ts'
@@ -26,6 +26,7 @@ import { publishRanges, publishRole } from '../layout/published.ts'
 import type { ClusterCidrRanges } from '../layout/ranges.ts'
 import type { RunningMachineContext } from './running.ts'
 import { tuneEngineForSize } from '../../os/supervisor/tune-engine.ts'
+import { clusterComponents } from '../member/components.ts'
 
 export { exitAs } from '../../store/process/run-member.ts'
 
@@ -54,7 +55,7 @@ export async function runMemberMachine(
   process.chdir(dir)
   const defaults = record.isVoteOnly ? {} : await consoleUrl(log)
   const { flags, warnings } = await memberSetup(dir, record, defaults)
-  const settings = new LiveSettingValue(await checkSettings(flags))
+  const settings = new LiveSettingValue(await checkServerSettings(flags))
 
   await running.start('the renewals', (signal) => {
     return keepRenewed('member', renew, { clock: realClock, log, signal })
@@ -64,23 +65,24 @@ export async function runMemberMachine(
       ({ member }) => member?.given,
       signal,
       async ({ member = record }) => {
-        settings.set(await checkSettings((await memberSetup(dir, member, defaults)).flags))
+        settings.set(await checkServerSettings((await memberSetup(dir, member, defaults)).flags))
       },
     )
   })
   await running.start("the member's announcements", (signal) => announce(running, record, signal))
   if (record.isVoteOnly) {
     const { voterCompanion } = await import('../vote-only/companion.ts')
-    return keepMember(
-      { settings, companion: voterCompanion(machine.value), tune: tuneEngineForSize },
-      warnings,
-      ending,
-    )
+    const startFurther = clusterComponents(settings, voterCompanion(machine.value))
+    return keepMember({ settings, startFurther, tune: tuneEngineForSize }, warnings, ending)
   }
   await startNode()
   const { apiAddress } = record
   const companion = apiAddress === undefined ? undefined : apiAddressHolder(apiAddress, ip)
-  return keepMember({ settings, companion }, warnings, ending)
+  return keepMember(
+    { settings, startFurther: clusterComponents(settings, companion) },
+    warnings,
+    ending,
+  )
 }
 
 /** Gets a learner its vote, and then tells the cluster the member's address, role and ranges. */

@@ -64,8 +64,8 @@ export async function checkMember({
   member,
 }: Pick<MachineRecord, 'dir' | 'member'>): Promise<void> {
   if (member === undefined) return
-  const { checkSettings } = await import('../../store/process/check-settings.ts')
-  await checkSettings((await memberSetup(dir, member)).flags)
+  const { checkServerSettings } = await import('../member/check-settings.ts')
+  await checkServerSettings((await memberSetup(dir, member)).flags)
 }
 
 /** Rejects if the member, whose variables this process has, cannot take the cluster's backups. */

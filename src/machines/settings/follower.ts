@@ -13,11 +13,7 @@ import {
   type MachineSettingsReport,
 } from '../../kube/api/objects/reports/settings.ts'
 import { publishSettings, settingsIn } from './stored.ts'
-import {
-  newest,
-  type ClusterSettings,
-  type CachedClusterSettings,
-} from './cluster-values.ts'
+import { newest, type ClusterSettings, type CachedClusterSettings } from './cluster-values.ts'
 
 const STORED = narrowed(ConfigMap, {
   namespace: SETTINGS.namespace,

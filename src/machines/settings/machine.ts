@@ -1,12 +1,26 @@
 import { CONFIG_FILE, MACHINE_DIR } from './machine-paths.ts'
-import { BACKUP_SETTINGS, type RestorePointChoice } from '../../store/settings/backups.ts'
+import { BACKUP_SETTINGS } from '../../store/settings/backups.ts'
 import { CONTROL_PLANE_SETTINGS } from '../../kube/settings/control-plane.ts'
 import { HISTORY_SETTINGS } from '../../kube/settings/history.ts'
-import { addressOrNone, directory, file, named, oneOf, toggle, want } from '../../base/settings/kinds.ts'
+import {
+  addressOrNone,
+  directory,
+  file,
+  named,
+  oneOf,
+  toggle,
+  want,
+} from '../../base/settings/kinds.ts'
 import { K3S_FILE_SETTINGS } from '../../kube/settings/like.ts'
 import { NODE_SETTINGS } from '../../kube/settings/node.ts'
 import { RUNTIME_SETTINGS } from '../../kube/settings/runtime.ts'
-import { declare, without, type SettingDeclaration, type ParsedSettings } from '../../base/settings/setting.ts'
+import {
+  declare,
+  without,
+  type SettingDeclaration,
+  type ParsedSettings,
+} from '../../base/settings/setting.ts'
+import type { RestorePointChoice } from './restore-point.ts'
 
 const serverFlags = declare<readonly string[]>({
   form: '<--name=value>',

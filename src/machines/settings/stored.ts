@@ -5,11 +5,7 @@ import { SETTINGS } from '../../kube/api/objects/revocations.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'
 import { signed, verified } from '../certificates/order.ts'
-import {
-  newest,
-  type ClusterSettings,
-  type CachedClusterSettings,
-} from './cluster-values.ts'
+import { newest, type ClusterSettings, type CachedClusterSettings } from './cluster-values.ts'
 
 /** Members that publish at the same time take turns. */
 const CONFLICTS_MAX = 5

@@ -2,10 +2,12 @@
 import { errorText } from '../../base/index.ts'
 import { Node } from '../../kube/api/generated/core.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { judgeNodes, outageOf } from '../../kube/health/nodes.ts'
 import { readFailures } from '../../kube/network/host/failures.ts'
 import type { MachineNodeRecord } from '../layout/machine-dir.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
 
 const READ_LOG = "read the agent's log with journalctl -u keelson"
 /** A node may not list Leases or Events, and knows best whether it runs. */

@@ -1,12 +1,14 @@
 // Whether this member's password file opens the backups of its schedule.
 import { errorText } from '../../base/index.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
-import { checkPassword } from '../backups/repository/password-check.ts'
+import { checkRepositoryPassword } from '../backups/repository/password-check.ts'
 import { repositoryAt } from '../backups/repository/repository.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../layout/service-environment.ts'
 import { backupSettingsOf } from '../find-cluster/backup-settings.ts'
 import type { LocalKeelsonInstallation } from '../find-cluster/own-cluster.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
 
 const ANSWER_MS = 15_000
 const CHANGE = 'keelson backup change-password --password-file OLD --new-password-file NEW'
@@ -23,7 +25,7 @@ export async function checkBackupPassword(
     adoptKeys((await serviceVariablesIfInstalled()) ?? {})
     const location = locationOf(backupTo, settings)
     const repository = await repositoryAt(location, passwordFile)
-    const verdict = await checkPassword(repository, AbortSignal.timeout(ANSWER_MS))
+    const verdict = await checkRepositoryPassword(repository, AbortSignal.timeout(ANSWER_MS))
     if (verdict === 'right') return []
     const subject = `The password in ${passwordFile} on this machine`
     if (verdict === 'partial') {

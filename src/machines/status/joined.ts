@@ -16,9 +16,10 @@ import { knownApiServers } from '../agent/api-servers.ts'
 import { commandClient } from '../layout/discovery.ts'
 import { FILES, readCa, readMemberRecord, readPair } from '../layout/machine-dir.ts'
 import { PORTS, urlOf, type MachineMemberRecord } from '../layout/machine.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import type { CertificateValidity } from '../../store/health/certificates.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 const CONNECT_MS = 3000
 /** The API server first waits for the port, and then shakes hands inside the tunnel. */

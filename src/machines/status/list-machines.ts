@@ -9,10 +9,10 @@ import { withOwnStore } from '../process/membership.ts'
 import { MEMBER_LABEL } from '../../kube/api/objects/credentials/machines.ts'
 import type { MachineCommandTarget } from '../find-cluster/machine.ts'
 import { openAccess } from '../init-and-join/tokens.ts'
-import { findingText } from '../../kube/health/finding.ts'
 import { judgeQuorum } from '../../store/health/quorum.ts'
 import { readVoters } from '../vote-only/index.ts'
 import { addressOf, askMember, hasQuorum, nameOf } from '../../store/health/members.ts'
+import { findingText } from '../../base/health/finding.ts'
 
 /** One row of the list. */
 export interface MachineListRow {

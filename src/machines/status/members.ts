@@ -5,7 +5,7 @@ import type { ApiServerConnectionConfig } from '../../kube/client/access.ts'
 import { accessAt } from '../../kube/client/http/failover.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import type { MemberStatusResult } from '../../store/health/quorum.ts'
 import { askEndpoint, checkStore, type EtcdClusterHealth } from '../../store/health/store.ts'
 import { realClock } from '../../os/index.ts'
@@ -15,6 +15,7 @@ import { urlOf } from '../layout/machine.ts'
 import { readMetrics } from '../../store/health/read-metrics.ts'
 import { storeAccess, withStore, type AdminStoreAccess } from '../find-cluster/clients.ts'
 import type { LocalKeelsonInstallation } from '../find-cluster/own-cluster.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 const PING_MS = 4000
 /** Stands for `--api-address` among the members' names, none of which is empty. */

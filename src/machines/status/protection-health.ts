@@ -1,20 +1,14 @@
 // What `keelson status` says about the claims' backups, and about their proofs. Pure.
-import { originOf, predatesWrites } from '../../store/backup/archive/index.ts'
-import {
-  NEEDS_NO_BACKUP,
-  PROOF_AGE_MS_MAX,
-  type ClaimBackupProtection,
-} from '../../kube/api/backups/protection.ts'
-import { durationText } from '../../kube/apiserver/tables/cells.ts'
-import type { BackupVerificationStatus } from '../backups/verify/publish.ts'
+import { NEEDS_NO_BACKUP, type ClaimBackupProtection } from '../../kube/api/backups/protection.ts'
 import type { FindingCode } from '../../kube/health/codes.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { ageText } from '../../base/time/age-text.ts'
+import { REPAIR } from '../../store/health/backups.ts'
+import { PROOF_AGE_MS_MAX } from '../../base/backups/proof-age.ts'
 
 const CLAIMS_MAX = 20
 const LEVELS = ['failure', 'warning', 'ok']
-const REPAIR =
-  'run keelson backup, which saves the current data again, and then keelson backup verify'
-
 /** What the user expects of the backups. */
 export interface BackupHealthExpectation {
   /** A cluster of `keelson up` without a schedule is not meant to outlive its disk. */
@@ -57,45 +51,6 @@ export function isUnsaved({
   return needsBackup && !isBackupDisplaced && foreignSource === undefined && savedAt === undefined
 }
 
-/** `hasBackups` is whether a schedule has taken one. */
-export function judgeProofs(
-  proofs: readonly BackupVerificationStatus[],
-  hasBackups: boolean,
-  now: number,
-): HealthFinding[] {
-  const { ok, warning, failure } = verdictsOf('proofs')
-  const damaged = proofs.filter((proof) => proof.damaged > 0)
-  if (damaged.length > 0) {
-    return damaged.map(({ place, damaged: count, examples }) => {
-      const more = count > examples.length ? `; and ${count - examples.length} more` : ''
-      return failure(
-        'BackupDamaged',
-        `The backups in ${place} are damaged: ${examples.join('; ')}${more}`,
-        REPAIR,
-      )
-    })
-  }
-  const [best] = proofs
-    .filter(({ storeProvenAt }) => now - storeProvenAt < PROOF_AGE_MS_MAX)
-    .map((proof) => ({ ...proof, origin: originOf(proof.storeBackup ?? '') }))
-    .toSorted(
-      (a, b) => (b.origin?.time ?? 0) - (a.origin?.time ?? 0) || b.storeProvenAt - a.storeProvenAt,
-    )
-  if (best === undefined) {
-    const text = 'No backup of the store has passed a trial restore recently.'
-    const remedy = 'run keelson backup verify PLACE'
-    return hasBackups ? [warning('BackupNotProven', text, remedy)] : []
-  }
-  const { place, storeProvenAt, origin } = best
-  const passed = `A backup of the store passed a trial restore ${durationText(now - storeProvenAt)} ago.`
-  if (origin === undefined) return [ok(passed)]
-  const taken = `in ${place} was taken ${durationText(now - origin.time)} ago`
-  if (!predatesWrites(origin))
-    return [ok(`${passed} That backup ${taken}. Changes since then are not in it.`)]
-  const text = `No backup of your data has passed a trial restore. The verified backup ${taken}, when the store was still empty.`
-  return [warning('BackupNotProven', text, REPAIR)]
-}
-
 function judgeClaim(
   claim: ClaimBackupProtection,
   expectation: BackupHealthExpectation,
@@ -105,7 +60,7 @@ function judgeClaim(
   const { foreignSource, needsBackup, savedAt, provenAt, damage } = claim
   const { wantsBackups, isLocal, intervalMs } = expectation
   const name = `${claim.namespace}/${claim.name}`
-  const ago = (time: number): string => `${durationText(now - time)} ago`
+  const ago = (time: number): string => `${ageText(now - time)} ago`
   const advise = (code: FindingCode, text: string, remedy: string): HealthFinding =>
     wantsBackups && needsBackup ? warning(code, text, remedy) : ok(text)
   if (foreignSource !== undefined) {
@@ -159,5 +114,5 @@ function judgeClaim(
 function lossText({ lossMs, fallback }: ClaimBackupProtection): string {
   if (lossMs === undefined) return 'all its files'
   const since = fallback === 'replica' ? 'that its replica may lack' : 'since its backup'
-  return `the ${durationText(lossMs)} of writes ${since}`
+  return `the ${ageText(lossMs)} of writes ${since}`
 }

@@ -9,9 +9,11 @@ import { MEMBER_LABEL } from '../../kube/api/objects/credentials/machines.ts'
 import { NODE_USER_PREFIX, SIGNERS } from '../../kube/api/objects/credentials/signing-requests.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { hostsIn, HOSTS_AT } from '../../kube/controllers/certificates/api-server-hosts.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { realClock } from '../../os/index.ts'
 import { PEM_CERTIFICATE } from '../../rpc/index.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
 
 const ROOT_CA = { namespace: 'kube-system', name: 'kube-root-ca.crt' }
 

@@ -5,12 +5,13 @@ import { join } from 'node:path'
 import { AdoptionError } from '../../store/snapshot/index.ts'
 import { readObjects } from '../../kube/insight/plan/index.ts'
 import type { KubeTransport } from '../../kube/client/transport.ts'
-import { notChecked, type HealthFinding } from '../../kube/health/finding.ts'
 import { distributionOf } from './objects/origin.ts'
 import { checkObjects } from './check-objects.ts'
 import { k3sServerIn } from './k3s-machine.ts'
 import { surveyServer } from './kubeadm-machine.ts'
 import { readOldCluster } from './old-store.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
 
 const MACHINES_UNCHECKED = notChecked(
   'machines',

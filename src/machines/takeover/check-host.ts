@@ -4,7 +4,7 @@ import { statfs } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { bytesText, counted, errorText } from '../../base/index.ts'
 import { usedBytes } from '../../kube/addons/local-volumes/copying.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { leastOf } from '../../kube/node/upkeep/thresholds.ts'
 import { findProgram, isWithin, readMountTable } from '../../os/index.ts'
 import { hardThresholdsOf } from '../../kube/control-plane/like-k3s/index.ts'
@@ -17,6 +17,7 @@ import { listOldImages } from './images.ts'
 import type { TakeoverSourceMachine } from './old-machine.ts'
 import { storePathOf } from './survey.ts'
 import { checkVolumes, existingAbove } from './volumes.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** containerd keeps an image's layers both compressed and unpacked. */
 const IMAGE_GROWTH = 3.5

@@ -9,7 +9,7 @@ import {
 } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { assertRoot } from '../agent/host.ts'
 import { isAnswering } from '../containerd/own-containerd.ts'
 import { clashesOf, givenRanges, rangesGiven } from '../layout/ranges.ts'
@@ -34,6 +34,7 @@ import type {
 import { CNI_CONF_DIR, networksBeside } from './old-network.ts'
 import { memberHostsOf, readOldCluster } from './old-store.ts'
 import { signOfUninstall, surveyMachine } from './survey.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /**
  * `--force` overrides no other failure: a takeover would lose data at once, or could not finish.

@@ -3,7 +3,7 @@ import { counted, listText } from '../../base/index.ts'
 import { rehearse, type PlanSandboxRunResult } from '../../kube/insight/plan/index.ts'
 import type { PersistentVolume } from '../../kube/api/generated/core.ts'
 import type { KubeObject } from '../../kube/api/objects/resource.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { convert, converted, type TakeoverObjectConversion } from './objects/convert.ts'
 import { differencesOf } from './objects/differences.ts'
 import {
@@ -15,6 +15,7 @@ import {
 } from './objects/folder-volumes.ts'
 import type { TakeoverDistribution } from './objects/origin.ts'
 import type { DecodedTakeoverObjects } from './objects/stored-cluster.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 const { ok, warning, failure } = verdictsOf('workloads')
 

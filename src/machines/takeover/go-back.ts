@@ -10,7 +10,7 @@ import { POOL_SOURCE_FILE } from '../../kube/addons/local-volumes/names.ts'
 import { PersistentVolumeClaim } from '../../kube/api/generated/core.ts'
 import { keyOf } from '../../kube/api/objects/resource.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { ifExists, makeFolder, realClock, syncFolder } from '../../os/index.ts'
 import { assertRoot } from '../agent/host.ts'
 import { readEncryptionFile } from '../../kube/control-plane/process/api-security.ts'
@@ -39,6 +39,8 @@ import { awaitBaseline, lacksNothing } from './proof.ts'
 import { copyPrivately } from './start-keelson.ts'
 import { signOfUninstall } from './survey.ts'
 import { absentVolumes, driverDirIn, returnVolumes } from './volumes.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
 
 const POLL_MS = 250
 /** Of Keelson's data directory, these are kept. */

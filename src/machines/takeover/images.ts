@@ -11,11 +11,7 @@ import { ImagePullJournal } from '../../kube/node/cri/pull-journal.ts'
 import { removeTree } from '../../kube/node/volumes/mount-table.ts'
 import { findProgram, makeFolder, realClock, runProgram } from '../../os/index.ts'
 import { ContainerdImageStore } from '../containerd/images.ts'
-import {
-  configureContainerd,
-  OWN_SOCKET,
-  snapshotterIn,
-} from '../containerd/own-containerd.ts'
+import { configureContainerd, OWN_SOCKET, snapshotterIn } from '../containerd/own-containerd.ts'
 import { withOwnContainerd } from '../process/remove-pods.ts'
 import type { MachineSettings } from '../settings/machine.ts'
 

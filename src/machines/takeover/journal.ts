@@ -1,7 +1,7 @@
 // The record of a takeover, by which each of its commands goes on after a power cut.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { makeFolder, replaceFile, syncFolder } from '../../os/index.ts'
 import { lockMachine, parseFile } from '../layout/machine-dir.ts'
 import { ROOT_DIR } from '../../kube/settings/node.ts'
@@ -9,6 +9,7 @@ import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { TakeoverFolderVolume } from './objects/folder-volumes.ts'
 import type { TakeoverSourceMachine, TakeoverServerAddress } from './old-machine.ts'
 import type { TakeoverBaseline } from './proof.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** It does not follow `--root-dir`, since the way back takes no flags. */
 export const JOURNAL_DIR: string = join(ROOT_DIR, 'takeover')

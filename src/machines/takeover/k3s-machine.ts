@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseRecord } from '../../base/index.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { findProgram, textOrEmpty } from '../../os/index.ts'
 import { ENCRYPTION_FILE } from '../restores/cluster/open-backup.ts'
 import { PORTS, urlOf } from '../layout/machine.ts'
@@ -20,6 +20,7 @@ import {
   type TakeoverMachineInspection,
 } from './old-machine.ts'
 import { serviceLineOf, type SystemdUnitEnvironment } from './unit-text.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** The takeover itself acts on these keys of k3s's settings, or they only matter for a join. */
 const HANDLED = new Set([

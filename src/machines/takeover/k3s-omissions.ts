@@ -2,9 +2,10 @@
 import { readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { unlessThrown } from '../../base/index.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { DROP_IN_DIR } from '../containerd/drop-ins.ts'
 import { K3S } from '../../kube/control-plane/like-k3s/index.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** Each completes "Keelson does not". The reference's table has a row for each, in these words. */
 export const K3S_OMISSIONS: readonly string[] = [

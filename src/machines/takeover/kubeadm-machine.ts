@@ -6,7 +6,7 @@ import type { Pod } from '../../kube/api/generated/core.ts'
 import { partOf, textIn, textsIn } from '../../kube/api/json.ts'
 import { ADMISSION_PLUGINS } from '../../kube/apiserver/admission/plugins.ts'
 import { ISSUER } from '../../kube/apiserver/authn/token-claims.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { isWithin, textOrEmpty } from '../../os/index.ts'
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
@@ -24,6 +24,7 @@ import {
   type TakeoverMachineInspection,
 } from './old-machine.ts'
 import { serviceLineOf } from './unit-text.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 export const KUBEADM_DIR = '/etc/kubernetes'
 const UNIT = 'kubelet.service'

@@ -1,7 +1,7 @@
 // A machine of k3s or kubeadm, as plain data. It names files, and holds none of their secrets.
-import type { HealthFinding } from '../../kube/health/finding.ts'
 import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { TakeoverDistribution } from './objects/origin.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** Where a server keeps its objects. */
 export type TakeoverDatastoreLocation =

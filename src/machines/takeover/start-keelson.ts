@@ -34,7 +34,11 @@ import { clientOf, gatherReach } from '../status/joined.ts'
 import { prepareInit } from '../init-and-join/init.ts'
 import { install } from '../init-and-join/install.ts'
 import { joinAsMember } from '../init-and-join/join.ts'
-import { claimNewMachine, prepare, type SystemdInstallFlagExtras } from '../init-and-join/prepare.ts'
+import {
+  claimNewMachine,
+  prepare,
+  type SystemdInstallFlagExtras,
+} from '../init-and-join/prepare.ts'
 import { publishHandover } from './handover.ts'
 import { FIRST_STORE, firstServerOf, type TakeoverJournal } from './journal.ts'
 import { nodeAccessOf, type TakeoverNodeAccess } from './node-access.ts'

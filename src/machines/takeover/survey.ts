@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { unlessThrown } from '../../base/index.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { systemctl } from '../layout/systemctl.ts'
 import { surveyK3s } from './k3s-machine.ts'
 import { KUBEADM_DIR, surveyKubeadm } from './kubeadm-machine.ts'
@@ -11,6 +11,7 @@ import type {
   TakeoverSourceControlPlane,
   TakeoverMachineInspection,
 } from './old-machine.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 const UNIT_DIRS = ['/etc', '/usr/local/lib', '/usr/lib', '/lib'].map(
   (dir) => `${dir}/systemd/system`,

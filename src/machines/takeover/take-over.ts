@@ -3,7 +3,7 @@ import { basename, join, resolve } from 'node:path'
 import { saveLiveKeys } from '../../store/snapshot/index.ts'
 import { errorText, listText } from '../../base/index.ts'
 import { Node, Pod } from '../../kube/api/generated/core.ts'
-import { findingText, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import { KUBELET_DIR } from '../../kube/node/volumes/paths.ts'
 import { makeFolder, realClock } from '../../os/index.ts'
 import { assertRoot } from '../agent/host.ts'
@@ -61,6 +61,8 @@ import {
 import { signOfUninstall } from './survey.ts'
 import { backUpVolumes, createPassword } from './volume-backups.ts'
 import { adoptVolumes } from './volumes.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { findingText } from '../../base/health/finding.ts'
 
 const STATIC_PODS = '/etc/keelson/static-pods'
 /** How long the proof waits for machines whose takeover may be running at the same time. */

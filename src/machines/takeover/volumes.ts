@@ -4,11 +4,11 @@ import { mkdtemp, rename, rm, rmdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { SILENT_LOG } from '../../base/index.ts'
 import { usedBytes } from '../../kube/addons/local-volumes/copying.ts'
-import { idOf, removeFolders } from '../../kube/addons/local-volumes/folder-store.ts'
+import { idOf } from '../../kube/addons/local-volumes/folder-store.ts'
 import { mountHolding } from '../../kube/addons/local-volumes/mounts.ts'
 import { LOCAL_DRIVER } from '../../kube/addons/local-volumes/names.ts'
 import { openStorage } from '../../kube/addons/local-volumes/storage.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { verdictsOf } from '../../kube/health/finding.ts'
 import {
   hasCode,
   isWithin,
@@ -16,8 +16,10 @@ import {
   realClock,
   runProgram,
   syncFolder,
+  removeFolders,
 } from '../../os/index.ts'
 import type { TakeoverFolderVolume } from './objects/folder-volumes.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
 
 /** The folder of the driver on a node. */
 export function driverDirIn(rootDir: string): string {

@@ -10,7 +10,6 @@ import {
 import { ApiServerFailover } from '../../kube/client/http/failover.ts'
 import { realClock, realRandom } from '../../os/index.ts'
 import { remoteDeps } from '../../kube/control-plane/process/remote-deps.ts'
-import type { MemberCompanionHost, MemberCompanion } from '../../store/process/components.ts'
 import { keepRunning } from '../../os/supervisor/index.ts'
 import { KEELSON_VERSION } from '../../os/program/version.ts'
 import { CaRotationFollower } from '../certificates/follower.ts'
@@ -18,6 +17,7 @@ import { readCa } from '../layout/machine-dir.ts'
 import { urlOf, type MachineRecord } from '../layout/machine.ts'
 import { voterAccess } from './access.ts'
 import { publishVoter } from './reports.ts'
+import type { MemberCompanionHost, MemberCompanion } from '../member/components.ts'
 
 /** A new leader does not know at once which of its peers are up. */
 const RETRY: BackoffDelays = { firstMs: 20, maxMs: 2000 }

@@ -1,7 +1,6 @@
 import { pino, type DestinationStream, type Level, type Logger, type StreamEntry } from 'pino'
 import { errorText, plainFields, type Log, type LogFields } from '../../base/index.ts'
 import { parseRotation, RotatingFile, type LogRotationPolicy } from './rotating-file.ts'
-import type { ServerSettings } from '../../store/settings/server.ts'
 
 /** The file descriptors of etcd's special output names. Any other name is a file path. */
 const STREAMS: Readonly<Record<string, number>> = {
@@ -12,6 +11,15 @@ const STREAMS: Readonly<Record<string, number>> = {
   'systemd/journal': 2,
 }
 
+/** etcd's flags for its log. */
+export interface LogSettings {
+  readonly logLevel: string
+  readonly logFormat: string
+  readonly logOutputs: readonly string[]
+  readonly enableLogRotation: boolean
+  readonly logRotationConfigJson: string
+}
+
 /** The log of a member's process. */
 export interface ServerLog extends Log {
   /** Logs why the process exits. Start scripts look for this level of etcd's. */
@@ -20,7 +28,7 @@ export interface ServerLog extends Log {
 }
 
 /** The first error in the logging flags, or undefined if there is none. */
-export function refuseLogFlags(flags: ServerSettings): string | undefined {
+export function refuseLogFlags(flags: LogSettings): string | undefined {
   if (!flags.enableLogRotation) return undefined
   const files = flags.logOutputs.filter((output) => !Object.hasOwn(STREAMS, output))
   if (files.length !== 1) return '--enable-log-rotation needs exactly one file in --log-outputs'
@@ -36,7 +44,7 @@ export function refuseLogFlags(flags: ServerSettings): string | undefined {
  * Creates the server's log, which writes to each of `--log-outputs`: JSON lines with etcd's field
  * names (`level`, `ts`, `caller`, `msg`), or the console format. Throws if a file cannot be opened.
  */
-export function createServerLog(flags: ServerSettings): ServerLog {
+export function createServerLog(flags: LogSettings): ServerLog {
   const level = pinoLevel(flags.logLevel)
   const rotation = flags.enableLogRotation ? parseRotation(flags.logRotationConfigJson) : undefined
   const isConsole = flags.logFormat === 'console'

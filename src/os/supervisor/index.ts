@@ -1,9 +1,9 @@
 /**
- * run/supervisor: how a process starts, stops and restarts its parts.
+ * supervisor: how a process starts, stops and restarts its parts.
  *
  * A process is a list of components under a `Supervisor`. `keepRunning` restarts what has ended,
- * and `LiveSettingValue` what has new settings. The other files run a member's child processes, and
- * tune V8.
+ * and `LiveSettingValue` what has new settings. The other files end a process, and tune
+ * V8.
  */
 export { keepRunning } from './keep-running.ts'
 export { LiveSettingValue } from './live.ts'

@@ -50,6 +50,8 @@ export interface CtlDeps {
   readonly random: Random
   readonly log?: Log
   readonly onDial?: (endpoint: CtlDialedEndpoint) => void
+  /** The arguments that name a key's Kubernetes object to `keelson rewind`. */
+  readonly objectOfKey?: (key: string) => Promise<readonly string[] | undefined>
 }
 
 /** A connected client, with a function that turns an endpoint as typed into a URL. */

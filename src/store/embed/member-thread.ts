@@ -5,7 +5,7 @@ import { EmbedError } from './error.ts'
 import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from './messages.ts'
 import type { EmbedLog } from './options.ts'
 
-const SCRIPT = new URL('../cli/member-thread/main.js', import.meta.url)
+const SCRIPT = new URL('../../cli/member-thread/main.js', import.meta.url)
 
 /** Variables that are meant for the program, and would also act on the member. */
 const PROGRAM_VARIABLES = /^(NODE_OPTIONS|GOFAIL_\w+|FAILPOINTS_HTTP|WATCH_REPORT_DEPENDENCIES)$/

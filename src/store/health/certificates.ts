@@ -1,5 +1,6 @@
 // Whether certificates are valid, and for how long. Pure.
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { verdictsOf } from './codes.ts'
 
 const DAY_MS = 86_400_000
 /** Whatever renews a certificate has done so before this share of its life is left. */

@@ -21,7 +21,8 @@ import type {
   MemberLoad,
   PrefixLoad,
 } from '../../proto/index.ts'
-import { NOT_CHECKED, notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import { NOT_CHECKED, type HealthFinding, notChecked } from '../../base/health/finding.ts'
+import { verdictsOf } from './codes.ts'
 
 /** The period that the thresholds are meant for. */
 export const JUDGED_LOAD_SECONDS = 60

@@ -1,7 +1,8 @@
 // The checks of the store's members and of their quorum. Pure.
 import type { MemberStatus } from '../../client/index.ts'
 import { DISK_DAMAGED, KEEP_ONE_STORE, TWO_STORES } from '../../base/index.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { verdictsOf } from './codes.ts'
 
 export const NEVER_STARTED = 'it has never started'
 

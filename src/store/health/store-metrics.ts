@@ -1,11 +1,11 @@
 // What the members' metrics say of backups and certificates, for every kind of store. Pure.
 import { errorText, metricSeries, metricValue } from '../../base/index.ts'
-import { notChecked, type HealthFinding } from '../../kube/health/finding.ts'
 import type { CheckedMember } from './store.ts'
-import type { BackupVerificationStatus } from '../../machines/backups/verify/publish.ts'
 import { judgeCertificates } from './certificates.ts'
-import { judgeBackups, type ScheduledBackupMetrics } from '../../machines/status/judgements.ts'
-import { judgeProofs } from '../../machines/status/protection-health.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
+import { judgeBackups, type ScheduledBackupMetrics, judgeProofs } from './backups.ts'
+import type { BackupVerificationStatus } from '../backup/verify/status.ts'
 
 /** A check that has failed to read its facts fails `status`, because they may be bad. */
 export function unread(check: string, reason: string, message?: string): HealthFinding {

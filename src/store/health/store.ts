@@ -8,10 +8,12 @@ import {
   type WireCallOptions,
 } from '../../client/index.ts'
 import { method } from '../../proto/index.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { JUDGED_LOAD_SECONDS, judgeLoad } from './load.ts'
 import { askMember, hasClientPort, nameOf } from './members.ts'
 import { judgeMembers, judgeQuorum, type MemberStatusResult } from './quorum.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
+import { verdictsOf } from './codes.ts'
 
 const reportMethod = method('keelson.load.Load', 'Report')
 const listMethod = method('etcdserverpb.Cluster', 'MemberList')

@@ -1,5 +1,9 @@
 import type { DiskStoreReadView, SyncListenerPromise } from '../../base/index.ts'
-import type { Encodable, LeaseTimeToLiveResponse, Member as MemberRecord } from '../../proto/index.ts'
+import type {
+  Encodable,
+  LeaseTimeToLiveResponse,
+  Member as MemberRecord,
+} from '../../proto/index.ts'
 import type { RaftLogReader, Raft, SnapshotMeta } from '../raft/core/index.ts'
 import type { PeerTransportHandlers, RaftPeerLinkStatus } from '../raft/transport/index.ts'
 import type { ApplyReply, EtcdMoveApplier, RecordJournal } from '../state/apply/index.ts'

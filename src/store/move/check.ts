@@ -1,25 +1,21 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText, SILENT_LOG } from '../../base/index.ts'
-import {
-  createLevelDisk,
-  isInitialised,
-  isMarkedMoved,
-  resolveOwnMember,
-} from '../member/index.ts'
+import { createLevelDisk, isInitialised, isMarkedMoved, resolveOwnMember } from '../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { hostAddressesOf } from '../../rpc/index.ts'
 import { parseInitialCluster } from '../state/membership/index.ts'
-import { verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
-import { dataDirOf, memberOptions } from '../settings/member/member-options.ts'
-import type { ServerSettingsWithWarnings } from '../settings/server-sources.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import { dataDirOf, memberOptions } from '../settings/options/member-options.ts'
+import type { MemberSetup } from '../settings/sources.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import type { KeyWithValueSize } from './compare.ts'
 import { bindFailures, handshakeFailure, readRoom, readSource } from './facts.ts'
 import { judgeAddresses, judgeCertificates, judgeFlags } from './findings.ts'
 import { judgeLimits, judgeListeners, judgeRoom, judgeSource } from './findings.ts'
 import { judgeLogins, readLogins } from './logins.ts'
 import { problemText, withSource, type SourceEtcdClient } from './source.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { verdictsOf } from '../health/codes.ts'
 
 /** What a member knows that follows the source already. */
 export interface EtcdMoveCopyState {
@@ -31,7 +27,7 @@ export interface EtcdMoveCopyState {
 
 /** Says whether a member with these settings could take over from the source. Changes nothing. */
 export async function checkMove(
-  { flags, warnings }: ServerSettingsWithWarnings,
+  { flags, warnings }: MemberSetup,
   following: EtcdMoveCopyState | undefined,
   signal: AbortSignal,
 ): Promise<readonly HealthFinding[]> {
@@ -60,7 +56,7 @@ export async function checkMove(
 
 async function checkAgainst(
   source: SourceEtcdClient,
-  flags: ServerSettings,
+  flags: MemberSettings,
   following: EtcdMoveCopyState | undefined,
 ): Promise<readonly HealthFinding[]> {
   const facts = await readSource(source, flags)
@@ -82,7 +78,7 @@ async function checkAgainst(
   ]
 }
 
-async function checkDataDir(flags: ServerSettings): Promise<readonly HealthFinding[]> {
+async function checkDataDir(flags: MemberSettings): Promise<readonly HealthFinding[]> {
   const dataDir = dataDirOf(flags)
   const folder = join(dataDir, 'member')
   const disk = createLevelDisk(folder, SILENT_LOG)
@@ -93,7 +89,7 @@ async function checkDataDir(flags: ServerSettings): Promise<readonly HealthFindi
 }
 
 /** These flags are often copied from etcd, where they describe another cluster. */
-async function checkInitialCluster(flags: ServerSettings): Promise<readonly HealthFinding[]> {
+async function checkInitialCluster(flags: MemberSettings): Promise<readonly HealthFinding[]> {
   const { failure } = verdictsOf('flags')
   if (flags.initialClusterState === 'existing') {
     return [

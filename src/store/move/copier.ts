@@ -1,7 +1,6 @@
 import { CompactedError, fromKey } from '../../client/index.ts'
 import { AlarmType } from '../../proto/index.ts'
 import type { EtcdMoveRecord } from '../state/apply/index.ts'
-import { findingText } from '../../kube/health/finding.ts'
 import { findMembers, readRoom } from './facts.ts'
 import { judgeRoom } from './findings.ts'
 import { MoveHistoryWriter } from './history-writer.ts'
@@ -9,6 +8,7 @@ import { importHistory, withSnapshot } from './import-snapshot.ts'
 import { MoveError } from './protocol.ts'
 import { ZERO, type SourceEtcdClient } from './source.ts'
 import type { EtcdMoveTarget } from './target.ts'
+import { findingText } from '../../base/health/finding.ts'
 
 /**
  * A copy that lags further takes a snapshot. For each thousand revisions that etcd sends to a

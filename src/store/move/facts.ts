@@ -9,10 +9,10 @@ import { method, type AlarmMember } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { listenAt, parseEndpoint, type RpcClientTls } from '../../rpc/index.ts'
 import type { MoveSourceMember } from '../state/apply/index.ts'
-import { dataDirOf, serverOptions } from '../settings/member/member-options.ts'
-import { serverTls } from '../settings/member/server-tls.ts'
+import { dataDirOf, serverOptions } from '../settings/options/member-options.ts'
+import { serverTls } from '../settings/options/server-tls.ts'
 import { readPage } from '../health/read-metrics.ts'
-import type { ServerFlagName, ServerSettings } from '../settings/server.ts'
+import type { MemberFlagName, MemberSettings } from '../settings/member-settings.ts'
 import { MoveError } from './protocol.ts'
 import { RANGE, TXN, ZERO, type SourceEtcdClient } from './source.ts'
 import { callFailure, refusesConnections } from './stop-probe.ts'
@@ -69,7 +69,7 @@ export interface BindFailure {
 /** Reads and tries the source, without a change to it. */
 export async function readSource(
   source: SourceEtcdClient,
-  flags: ServerSettings,
+  flags: MemberSettings,
 ): Promise<MoveSourceFacts> {
   const { cluster, revision } = await source.head()
   // Like a snapshot, it needs the role root.
@@ -153,7 +153,7 @@ export async function findMembers(
 }
 
 export async function readRoom(
-  flags: ServerSettings,
+  flags: MemberSettings,
   members: readonly ProbedSourceMember[],
   copiedBytes: number,
 ): Promise<EtcdMoveStorageSizes> {
@@ -189,7 +189,7 @@ export async function bindFailures(urls: readonly string[]): Promise<readonly Bi
  * advertised name. Returns the first failure.
  */
 export async function handshakeFailure(
-  flags: ServerSettings,
+  flags: MemberSettings,
   clientTls: RpcClientTls,
 ): Promise<string | undefined> {
   const tls = await serverTls(flags, 'client', dataDirOf(flags), SILENT_LOG)
@@ -236,7 +236,7 @@ export function isLocal(url: string): boolean {
 }
 
 /** The URLs that a command line gives for a flag. As in Go, the last use of the flag counts. */
-export function urlsIn(args: readonly string[], flag: ServerFlagName): readonly string[] {
+export function urlsIn(args: readonly string[], flag: MemberFlagName): readonly string[] {
   const uses = [...args.join(' ').matchAll(new RegExp(`-${flag}[= ](\\S+)`, 'g'))]
   return uses.at(-1)?.[1]?.split(',') ?? []
 }

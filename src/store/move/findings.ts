@@ -1,6 +1,5 @@
 import { bytesText } from '../../base/index.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
-import type { ServerFlagName, ServerSettings } from '../settings/server.ts'
+import type { MemberFlagName, MemberSettings } from '../settings/member-settings.ts'
 import type { KeyWithValueSize } from './compare.ts'
 import {
   isSecure,
@@ -11,9 +10,12 @@ import {
   type MoveSourceFacts,
 } from './facts.ts'
 import { alarmText } from './fence.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
+import { verdictsOf } from '../health/codes.ts'
 
 /** Flags of etcd that keep strangers out. Without one of them, the move would let someone in. */
-const GUARDS: readonly ServerFlagName[] = [
+const GUARDS: readonly MemberFlagName[] = [
   'client-cert-auth',
   'client-cert-allowed-hostname',
   'client-crl-file',
@@ -23,7 +25,7 @@ const GUARDS: readonly ServerFlagName[] = [
   'peer-cert-allowed-hostname',
 ]
 /** Other flags of etcd whose absence clients notice. */
-const NOTICED: readonly ServerFlagName[] = [
+const NOTICED: readonly MemberFlagName[] = [
   'auth-token',
   'auth-token-ttl',
   'auto-compaction-mode',
@@ -100,7 +102,7 @@ export function judgeSource(facts: MoveSourceFacts): readonly HealthFinding[] {
 
 export function judgeFlags(
   { args }: MoveSourceFacts,
-  flags: ServerSettings,
+  flags: MemberSettings,
 ): readonly HealthFinding[] {
   const { ok, warning, failure } = verdictsOf('flags')
   const byHand = "compare etcd's settings and listeners with this member's by hand"
@@ -143,7 +145,7 @@ export function judgeFlags(
 
 export function judgeLimits(
   source: MoveSourceFacts,
-  { maxRequestBytes, maxTxnOps }: ServerSettings,
+  { maxRequestBytes, maxTxnOps }: MemberSettings,
   room: EtcdMoveStorageSizes,
   largest: KeyWithValueSize | undefined,
 ): readonly HealthFinding[] {
@@ -213,7 +215,7 @@ export function judgeRoom(room: EtcdMoveStorageSizes): HealthFinding {
  */
 export function judgeCertificates(
   { members, replacedUrls, wantsClientCertificate }: MoveSourceFacts,
-  flags: ServerSettings,
+  flags: MemberSettings,
   handshake: string | undefined,
 ): HealthFinding {
   const { ok, failure } = verdictsOf('certificates')
@@ -264,7 +266,7 @@ export function judgeCertificates(
 /** A client address may be in use by etcd, which frees it at the cut-over. */
 export function judgeAddresses(
   { members, replacedUrls }: MoveSourceFacts,
-  flags: ServerSettings,
+  flags: MemberSettings,
   failures: Readonly<Record<'client' | 'other', readonly BindFailure[]>>,
 ): readonly HealthFinding[] {
   const { ok, warning, failure } = verdictsOf('addresses')
@@ -313,7 +315,7 @@ export function judgeAddresses(
 /** Names each further listener of etcd at whose address this member would not answer. */
 export function judgeListeners(
   { args = [] }: MoveSourceFacts,
-  flags: ServerSettings,
+  flags: MemberSettings,
 ): readonly HealthFinding[] {
   const own = [...flags.listenClientUrls, ...flags.listenClientHttpUrls, ...flags.listenMetricsUrls]
   return LISTENERS.flatMap(({ flag, callers }) =>

@@ -1,13 +1,15 @@
 // What a move does to the clients that have logged in at the source.
 import { bytesToText, SILENT_LOG } from '../../base/index.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../kube/health/finding.ts'
 import { method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { RpcError, type RpcClientTls } from '../../rpc/index.ts'
-import { authOptions } from '../settings/member/auth-options.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import { authOptions } from '../settings/options/auth-options.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import type { ProbedSourceMember, MoveSourceFacts } from './facts.ts'
 import type { SourceEtcdClient } from './source.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { notChecked } from '../../base/health/finding.ts'
+import { verdictsOf } from '../health/codes.ts'
 
 const KEEP_ALIVE = method('etcdserverpb.Lease', 'LeaseKeepAlive')
 const ANSWER_MS = 3000
@@ -28,7 +30,7 @@ export interface SourceEtcdTokenFacts {
 export async function readLogins(
   source: SourceEtcdClient,
   { members, args }: MoveSourceFacts,
-  flags: ServerSettings,
+  flags: MemberSettings,
 ): Promise<SourceEtcdTokenFacts | undefined> {
   if (!(await source.asksForLogins())) return undefined
   const ids = await source.leaseIds()
@@ -45,7 +47,7 @@ export async function readLogins(
 async function acceptsTokens(
   source: SourceEtcdClient,
   args: readonly string[] | undefined,
-  flags: ServerSettings,
+  flags: MemberSettings,
 ): Promise<boolean | undefined> {
   const { signedTokens } = (await authOptions(flags, SILENT_LOG)).callers
   if (signedTokens === undefined) return false

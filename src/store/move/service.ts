@@ -10,7 +10,6 @@ import {
 import { DataDirError, isUnknownCall, markMoved } from '../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { isEmpty } from '../state/apply/index.ts'
-import { findingText, type HealthFinding } from '../../kube/health/finding.ts'
 import { serveJson } from '../../rpc/json-socket/index.ts'
 import { liftStrayFence, returnedSource } from './after-opening.ts'
 import { checkMove } from './check.ts'
@@ -29,6 +28,8 @@ import { SourceStopProbe } from './stop-probe.ts'
 import type { EtcdMoveHost } from './target.ts'
 import { ClientWaitingRoom } from './waiting-room.ts'
 import { CutOverProofValidity } from './witness.ts'
+import type { HealthFinding } from '../../base/health/finding.ts'
+import { findingText } from '../../base/health/finding.ts'
 
 const ANSWER_MS = 2000
 /** How often a member looks at the phase and at its role. Clients wait during a cut-over. */

@@ -7,7 +7,7 @@ import type { AlarmMember, Encodable, Method } from '../../proto/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { readClientFiles, type RpcChannel, type RpcClientTls } from '../../rpc/index.ts'
 import { readMetrics } from '../health/read-metrics.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import { MoveError } from './protocol.ts'
 
 export const RANGE = method('etcdserverpb.KV', 'Range')
@@ -35,14 +35,14 @@ interface PasswordLogin {
 }
 
 /** Reads the files anew, since a move may outlast a certificate. */
-export async function sourceTls(flags: ServerSettings): Promise<RpcClientTls> {
+export async function sourceTls(flags: MemberSettings): Promise<RpcClientTls> {
   const files = { ca: flags.moveFromCacert, cert: flags.moveFromCert, key: flags.moveFromKey }
   return { ...(await readClientFiles(files)), trustsAnybody: flags.moveFromInsecureSkipTlsVerify }
 }
 
 /** Runs `work` with a connection to the source, which closes afterwards or when `signal` aborts. */
 export async function withSource<Result>(
-  flags: ServerSettings,
+  flags: MemberSettings,
   signal: AbortSignal,
   work: (source: SourceEtcdClient) => Promise<Result>,
 ): Promise<Result> {

@@ -3,13 +3,13 @@ import type { RunningMember } from '../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import type { Init, MoveRequest } from '../../proto/index.ts'
 import type { EtcdMoveRecord } from '../state/apply/index.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import type { EtcdMoveProgress } from './protocol.ts'
 
 /** What a move has of the process that it runs in. */
 export interface EtcdMoveHost {
   readonly member: RunningMember
-  readonly flags: ServerSettings
+  readonly flags: MemberSettings
   /** The member's directory. */
   readonly folder: string
   readonly log: Log
@@ -18,7 +18,7 @@ export interface EtcdMoveHost {
 /** Keelson's side of a move, for one term of its leader. */
 export class EtcdMoveTarget implements EtcdMoveHost {
   readonly member: RunningMember
-  readonly flags: ServerSettings
+  readonly flags: MemberSettings
   readonly folder: string
   readonly log: Log
   readonly term: number

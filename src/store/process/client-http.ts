@@ -7,7 +7,7 @@ import {
   MemberHttpEndpoints,
   type HttpEndpointsOptions,
 } from '../server/http/index.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 
 /** The handlers of the client port: the gRPC services and the HTTP/1 endpoints. */
 export interface ClientPortHandlers {
@@ -17,7 +17,7 @@ export interface ClientPortHandlers {
 
 /** Creates the client port's handlers. `messageBytesMax` is gRPC's limit, for the gateway. */
 export function openClientSite(
-  flags: ServerSettings,
+  flags: MemberSettings,
   services: RpcServiceTable,
   target: HttpEndpointsOptions & { readonly member: Member },
   messageBytesMax: number,

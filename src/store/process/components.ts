@@ -14,6 +14,7 @@ import {
   startMember,
   switchable,
   type Member,
+  type RunningMember,
 } from '../member/index.ts'
 import { makeFolder, realClock, realRandom, sha1 } from '../../os/index.ts'
 import {
@@ -24,35 +25,34 @@ import {
 } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../server/http/index.ts'
 import { createServices, CallWorkHistograms } from '../server/index.ts'
-import { UP_MARK } from '../../machines/layout/installed-dir.ts'
 import type { RunningBackupSchedule } from '../backup/jobs/member-backups.ts'
 import { MOVE_CALL } from '../move/protocol.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { featuresOf } from '../settings/feature-gates.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import { changed, keyOf } from '../../base/settings/setting.ts'
 import { close, task, type LiveSettingValue, type Supervisor } from '../../os/supervisor/index.ts'
 import { collectYoungAtOnce } from '../../os/supervisor/tune-engine.ts'
 import { KEELSON_VERSION } from '../../os/program/version.ts'
-import { authOptions } from '../settings/member/auth-options.ts'
+import { authOptions } from '../settings/options/auth-options.ts'
 import type { CheckedMemberSettings } from './check-settings.ts'
 import { loadEngine } from '../settings/client-engine.ts'
 import { openClientSite } from './client-http.ts'
 import { crashPointWrappers } from './crash-points.ts'
 import { warnOfOpenFolders } from './folder-permissions.ts'
-import { certificateLives } from '../settings/member/certificate-lives.ts'
-import { acceptorOptions } from '../settings/member/listener-options.ts'
+import { certificateLives } from '../settings/options/certificate-lives.ts'
+import { acceptorOptions } from '../settings/options/listener-options.ts'
 import {
   callLimits,
   dataDirOf,
-  keysDirOf,
   memberOptions,
   serverOptions,
-} from '../settings/member/member-options.ts'
-import { isStoreAsOpenAsMetrics } from '../settings/member/open-store.ts'
+} from '../settings/options/member-options.ts'
+import { isStoreAsOpenAsMetrics } from '../settings/options/open-store.ts'
 import { lockAgainstStarts } from './start-lock.ts'
 import { startMove } from './start-move.ts'
 import { peerNetwork } from './peer-network.ts'
+import { UP_MARK } from './enclosing-dirs.ts'
 
 /** The time that open calls get to finish at shutdown. Long replies get more. */
 const CLOSE_GRACE_MS = 250
@@ -61,12 +61,6 @@ const WAIT_ELECTION_TIMEOUTS = 2
 
 /** When damage was last found, in Unix seconds. It outlasts the restart that repairs the damage. */
 let damagedAt = 0
-
-/** A member, as its companion sees it. `resign` hands the lead over, if it has that. */
-export type MemberCompanionHost = Member & { resign(): Promise<void> }
-
-/** Code of the caller that runs while the member serves. It is closed before leadership moves. */
-export type MemberCompanion = (member: MemberCompanionHost, log: Log) => { close(): Promise<void> }
 
 /** What a member offers to clients. */
 export interface ServedClientApi {
@@ -82,11 +76,17 @@ export interface MemberHostProgram {
   serve(member: Member, api: ServedClientApi): { close(): unknown }
 }
 
+/** Starts what a command adds to a member that serves. That stops before leadership moves. */
+export type FurtherComponents = (
+  supervisor: Supervisor,
+  serving: { readonly member: RunningMember; readonly api: ServedClientApi; readonly log: Log },
+) => Promise<void>
+
 /** What the components of a member are made from. */
 export interface MemberComponentInputs {
-  /** The backups and the control plane follow a change. All else keeps its first settings. */
-  readonly settings: LiveSettingValue<CheckedMemberSettings>
-  readonly companion?: MemberCompanion | undefined
+  /** The backups follow a change. All else keeps its first settings. */
+  readonly settings: Pick<LiveSettingValue<CheckedMemberSettings>, 'value' | 'follow'>
+  readonly startFurther?: FurtherComponents | undefined
   /** With it, the member sets no flag of V8 and opens no debug socket. */
   readonly hostProgram?: MemberHostProgram
   readonly log: Log
@@ -98,13 +98,12 @@ export interface MemberComponentInputs {
  */
 export async function startComponents(
   supervisor: Supervisor,
-  { settings, companion, hostProgram, log }: MemberComponentInputs,
+  { settings, startFurther, hostProgram, log }: MemberComponentInputs,
   onFatal: (error: Error) => void,
   onLongWait: () => void = () => {},
 ): Promise<void> {
   const { flags } = settings.value
   const dataDir = dataDirOf(flags)
-  const keysDir = keysDirOf(flags)
   await refuseHalfRestored(dataDir)
   const auth = await authOptions(flags, log)
   const folder = await makeMemberFolder(flags, log)
@@ -178,11 +177,10 @@ export async function startComponents(
     onFatal: (error) => member.fail(error),
   })
   let backups: RunningBackupSchedule | undefined
-  const folders = { folder, keysDir, apiUrl: flags.listenObjectUrls[0] }
   const takeBackups = (stopping: AbortSignal): Promise<void> => {
     const pick = (now: CheckedMemberSettings): unknown => changed(BACKUP_SETTINGS, now.flags.given)
     return settings.follow(pick, stopping, async (now, signal) => {
-      backups = await now.backups?.start(member, folders, log)
+      backups = await now.backups?.start(member, folder, log)
       await aborted(signal).catch(() => backups?.close())
     })
   }
@@ -274,8 +272,8 @@ export async function startComponents(
       }
     },
   })
+  const api = { services: clients.services, receiveBytesMax: limits.receiveBytesMax, clientUrls }
   if (hostProgram !== undefined) {
-    const api = { services: clients.services, receiveBytesMax: limits.receiveBytesMax, clientUrls }
     const start = () => hostProgram.serve(member, api)
     await supervisor.start({ name: "the program's client", start, stop: close })
   }
@@ -284,30 +282,11 @@ export async function startComponents(
       task('the watch on the old etcd', (signal) => move.whileServing(signal), onFatal),
     )
   }
-  // The code of the API and of the console is imported only if a flag asks for them.
-  if (flags.listenObjectUrls.length > 0) {
-    const { ownControlPlane } = await import('../../kube/control-plane/process/own-control-plane.ts')
-    const { id } = member.identity
-    const view = {
-      isLeader: () => member.leader() === id,
-      onLeaderChange: (listener: () => void) => member.onLeaderChange(listener),
-      peers: () => member.peers(),
-    }
-    const own = { id, keysDir, services: clients.services, ...view, ...limits }
-    await supervisor.start(ownControlPlane(settings, own, log))
-  }
-  if (companion !== undefined) {
-    const start = () => companion(member, log)
-    await supervisor.start({ name: "the member's companion", start, stop: close })
-  }
-  if (flags.listenConsoleUrls.length > 0) {
-    const { ownConsole } = await import('../../console/process/member-console.ts')
-    await supervisor.start(ownConsole(flags, { dataDir, keysDir }, log))
-  }
+  await startFurther?.(supervisor, { member, api, log })
 }
 
 /** Makes the member's folder, unless the directory has data that the flags exclude. */
-async function makeMemberFolder(flags: ServerSettings, log: Log): Promise<string> {
+async function makeMemberFolder(flags: MemberSettings, log: Log): Promise<string> {
   const dataDir = dataDirOf(flags)
   const folder = join(dataDir, 'member')
   if (flags.moveFrom.length > 0 && existsSync(join(folder, 'snap'))) {
@@ -336,7 +315,7 @@ async function makeMemberFolder(flags: ServerSettings, log: Log): Promise<string
 }
 
 /** The settings that an operator checks first when a member behaves unlike its peers. */
-function pace(flags: ServerSettings): LogFields {
+function pace(flags: MemberSettings): LogFields {
   const names = [
     'heartbeat-interval',
     'election-timeout',
@@ -350,7 +329,7 @@ function pace(flags: ServerSettings): LogFields {
 
 /** Discovers a new member's initial cluster, if the flags ask for SRV or token discovery. */
 async function foundCluster(
-  flags: ServerSettings,
+  flags: MemberSettings,
   disk: MemberDataDisk,
   log: Log,
 ): Promise<object> {

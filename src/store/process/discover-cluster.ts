@@ -6,7 +6,7 @@ import { realClock, realRandom, sha1 } from '../../os/index.ts'
 import { memberIdOf } from '../state/membership/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import { hostAddressesOf, readClientFiles, type RpcClientTls } from '../../rpc/index.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import { srvCluster, type SrvResolver } from './srv-cluster.ts'
 import { tokenCluster } from './token-cluster.ts'
 
@@ -19,13 +19,13 @@ const systemDns: SrvResolver = { resolveSrv, addresses: hostAddressesOf }
 
 /** Discovers the founding members through DNS SRV records or a discovery registry. */
 export function discoverCluster(
-  flags: ServerSettings,
+  flags: MemberSettings,
   log: Log,
 ): Promise<DiscoveredClusterOptions> {
   return flags.discoverySrv === '' ? askRegistry(flags, log) : askDns(flags, log)
 }
 
-async function askDns(flags: ServerSettings, log: Log): Promise<DiscoveredClusterOptions> {
+async function askDns(flags: MemberSettings, log: Log): Promise<DiscoveredClusterOptions> {
   const name = flags.name
   const advertised = flags.initialAdvertisePeerUrls
   const domain = flags.discoverySrv
@@ -36,7 +36,7 @@ async function askDns(flags: ServerSettings, log: Log): Promise<DiscoveredCluste
   return { initialCluster: cluster, initialAdvertisePeerUrls: own }
 }
 
-async function askRegistry(flags: ServerSettings, log: Log): Promise<DiscoveredClusterOptions> {
+async function askRegistry(flags: MemberSettings, log: Log): Promise<DiscoveredClusterOptions> {
   const token = flags.discoveryToken
   const advertised = flags.initialAdvertisePeerUrls
   const endpoints = flags.discoveryEndpoints
@@ -53,7 +53,7 @@ async function askRegistry(flags: ServerSettings, log: Log): Promise<DiscoveredC
   }
 }
 
-async function openRegistry(flags: ServerSettings, endpoints: readonly string[]): Promise<Client> {
+async function openRegistry(flags: MemberSettings, endpoints: readonly string[]): Promise<Client> {
   const tls = await registryTls(flags)
   const scheme = tls === undefined ? 'http' : 'https'
   return connect({
@@ -67,13 +67,13 @@ async function openRegistry(flags: ServerSettings, endpoints: readonly string[])
 }
 
 /** `--discovery-user` may have the form `user:password`. */
-function registryLogin(flags: ServerSettings): Login | undefined {
+function registryLogin(flags: MemberSettings): Login | undefined {
   const [, user = '', inline] = /^([^:]*)(?::(.*))?$/s.exec(flags.discoveryUser) ?? []
   return user === '' ? undefined : { user, password: inline ?? flags.discoveryPassword }
 }
 
 /** Undefined if no flag enables TLS. An endpoint's URL scheme can still enable it. */
-async function registryTls(flags: ServerSettings): Promise<RpcClientTls | undefined> {
+async function registryTls(flags: MemberSettings): Promise<RpcClientTls | undefined> {
   const files = {
     ca: flags.discoveryCacert,
     cert: flags.discoveryCert,

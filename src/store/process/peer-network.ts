@@ -4,13 +4,13 @@ import { parseRoutes, routed } from '../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import type { RpcEngine } from '../../rpc/index.ts'
 import { grpcNetwork } from '../raft/transport/index.ts'
-import { acceptorOptions } from '../settings/member/listener-options.ts'
-import type { ServerSettings } from '../settings/server.ts'
-import { peerClientTls } from '../settings/member/server-tls.ts'
+import { acceptorOptions } from '../settings/options/listener-options.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
+import { peerClientTls } from '../settings/options/server-tls.ts'
 
 /** Creates the peer transport. It uses TLS for the URLs whose scheme asks for it. */
 export async function peerNetwork(
-  flags: ServerSettings,
+  flags: MemberSettings,
   engine: RpcEngine,
   dataDir: string,
   log: Log,
@@ -25,7 +25,7 @@ export async function peerNetwork(
 }
 
 /** With SetMemberLocalAddr, outgoing peer connections bind to the advertised IP address. */
-function localAddress(flags: ServerSettings): string | undefined {
+function localAddress(flags: MemberSettings): string | undefined {
   if (!flags.featureGates.SetMemberLocalAddr) return undefined
   const hosts = flags.initialAdvertisePeerUrls.map((url) => new URL(url).hostname)
   const addresses = hosts

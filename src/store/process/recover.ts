@@ -23,7 +23,7 @@ import {
 import { realClock, realRandom } from '../../os/index.ts'
 import { damageText } from '../raft/log/index.ts'
 import { isSameIdentity } from '../raft/transport/index.ts'
-import { MEMBER_FILES } from '../../machines/layout/machine.ts'
+import { MEMBER_FILES } from './enclosing-dirs.ts'
 
 /**
  * Why a recovery is refused:

@@ -2,30 +2,28 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
 import { createServerLog, type ServerLog } from '../../os/log/server-log.ts'
-import { dataDirOf } from '../settings/member/member-options.ts'
-import type { ServerSettingsWithWarnings } from '../settings/server-sources.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import { dataDirOf } from '../settings/options/member-options.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import { dieBy, untilSignalled, type ProcessExitCause } from '../../os/supervisor/ending.ts'
-import { LiveSettingValue } from '../../os/supervisor/index.ts'
 import { notifyReady } from '../../os/supervisor/notify-ready.ts'
 import { tuneEngine } from '../../os/supervisor/tune-engine.ts'
-import { checkSettings } from './check-settings.ts'
 import type { MemberComponentInputs } from './components.ts'
 import { isRemoval, superviseMember } from './supervise-member.ts'
 
 const EXIT_FAILED = 1
 
 /**
- * `keelson server`: runs one member until it is signalled, and ends the process. Rejects before it
+ * Runs one member until it is signalled, and ends the process. Rejects before it
  * has a log, with a `UsageError` if the settings are wrong.
  */
-export async function runMember({ flags, warnings }: ServerSettingsWithWarnings): Promise<never> {
-  const checked = await checkSettings(flags)
+export async function runMember(
+  parts: Omit<MemberComponentInputs, 'log'>,
+  warnings: readonly string[],
+): Promise<never> {
+  const { flags, backups } = parts.settings.value
   // Backups that cannot be taken stop only a first start: later, the cluster needs this member.
-  if (!existsSync(join(dataDirOf(flags), 'member'))) await checked.backups?.check()
-  return exitAs(
-    await keepMember({ settings: new LiveSettingValue(checked) }, warnings, untilSignalled()),
-  )
+  if (!existsSync(join(dataDirOf(flags), 'member'))) await backups?.check()
+  return exitAs(await keepMember(parts, warnings, untilSignalled()))
 }
 
 /** {@link superviseMember} for a member that has its process to itself. */
@@ -56,7 +54,7 @@ export function exitAs(ending: ProcessExitCause): Promise<never> {
   return process.exit(isRemoval(ending.error) ? 0 : EXIT_FAILED)
 }
 
-function openLog(flags: ServerSettings): ServerLog {
+function openLog(flags: MemberSettings): ServerLog {
   try {
     return createServerLog(flags).with({ caller: 'keelson/server' })
   } catch (cause) {

@@ -7,8 +7,8 @@ import { LostLogError } from '../raft/core/index.ts'
 import { damageText } from '../raft/log/index.ts'
 import { MembershipError } from '../state/membership/index.ts'
 import type { ServerLog } from '../../os/log/server-log.ts'
-import { dataDirOf } from '../settings/member/member-options.ts'
-import type { ServerSettings } from '../settings/server.ts'
+import { dataDirOf } from '../settings/options/member-options.ts'
+import type { MemberSettings } from '../settings/member-settings.ts'
 import { keepRunning, Supervisor } from '../../os/supervisor/index.ts'
 import { startComponents, type MemberComponentInputs } from './components.ts'
 
@@ -113,7 +113,7 @@ async function announce(
 async function stop(
   supervisor: Supervisor,
   ending: MemberStopRequest | MemberFault,
-  flags: ServerSettings,
+  flags: MemberSettings,
   log: ServerLog,
 ): Promise<void> {
   if (!('error' in ending)) {

@@ -1,4 +1,10 @@
-import { durationText, ThrottledLog, type Clock, type Log, type LogFields } from '../../base/index.ts'
+import {
+  durationText,
+  ThrottledLog,
+  type Clock,
+  type Log,
+  type LogFields,
+} from '../../base/index.ts'
 import type { RpcServiceTable } from '../../rpc/index.ts'
 import { intercept } from './interceptors.ts'
 

@@ -1,6 +1,13 @@
-import type { BackupPoint } from '../backup/changes/index.ts'
 import { placeMistake } from '../../base/index.ts'
-import { absolutePath, bool, count, duration, file, named, want } from '../../base/settings/kinds.ts'
+import {
+  absolutePath,
+  bool,
+  count,
+  duration,
+  file,
+  named,
+  want,
+} from '../../base/settings/kinds.ts'
 import { declare, grouped, type ParsedSettings } from '../../base/settings/setting.ts'
 
 /** The help of the flags that choose an S3 server. */
@@ -55,10 +62,5 @@ export const BACKUP_SETTINGS = grouped('Backups:', {
 export const RESTORE_TO_HELP: string =
   'restore the store as it was at a time (2026-01-02T14:03:20Z), a duration ago (10m) or at a ' +
   'revision (default: the newest state)'
-
-/** What `keelson restore` adds to the settings of `init` and `up`. */
-export interface RestorePointChoice {
-  readonly restoreTo?: BackupPoint | undefined
-}
 
 export type BackupSettings = ParsedSettings<typeof BACKUP_SETTINGS>

@@ -1,8 +1,8 @@
 import type { RpcEngine } from '../../rpc/index.ts'
-import type { ServerSettings } from './server.ts'
+import type { MemberSettings } from './member-settings.ts'
 
 /** Imports only the selected engine: loading both adds 0.2 s to the start. */
-export async function loadEngine(flags: ServerSettings): Promise<RpcEngine> {
+export async function loadEngine(flags: MemberSettings): Promise<RpcEngine> {
   if (flags.rpcEngine === 'grpc-js') {
     return (await import('../../rpc/grpc-js/index.ts')).grpcJsEngine
   }

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs'
 import { errorText, UsageError } from '../../base/index.ts'
 import { readYaml, type YamlValue } from '../../base/yaml/index.ts'
 import { OLD_FLAGS } from './old-flags.ts'
-import { SERVER_SETTINGS, type ServerFlagName } from './server.ts'
-import type { GivenSettingTexts } from '../../base/settings/setting.ts'
+import type { MemberFlagName } from './member-settings.ts'
+import type { GivenSettingTexts, SettingsTable } from '../../base/settings/setting.ts'
 
 /** The flag of each key inside a section. Top-level keys have the names of their flags. */
-const NESTED: Readonly<Record<string, ServerFlagName>> = {
+const NESTED: Readonly<Record<string, MemberFlagName>> = {
   ...section('client-transport-security', {
     'cert-file': 'cert-file',
     'key-file': 'key-file',
@@ -54,7 +54,7 @@ const NESTED: Readonly<Record<string, ServerFlagName>> = {
 /** Flags that etcd does not read from its config file. */
 const NOT_IN_FILE = new Set<string>(['config-file', 'discovery-fallback'])
 
-function section(name: string, keys: Readonly<Record<string, ServerFlagName>>) {
+function section(name: string, keys: Readonly<Record<string, MemberFlagName>>) {
   return Object.fromEntries(Object.entries(keys).map(([key, flag]) => [`${name}.${key}`, flag]))
 }
 
@@ -71,26 +71,26 @@ export interface ConfigFileSettings {
 }
 
 /** Reads etcd's configuration file, YAML or JSON. Throws a `UsageError`. */
-export function readConfigFile(path: string): ConfigFileSettings {
+export function readConfigFile(table: SettingsTable, path: string): ConfigFileSettings {
   try {
     // A token or password may consist of digits only.
-    return readConfig(readYaml(readFileSync(path), { exactIntegers: true }) ?? {})
+    return readConfig(table, readYaml(readFileSync(path), { exactIntegers: true }) ?? {})
   } catch (error) {
     throw new UsageError(`--config-file ${path}: ${errorText(error)}`)
   }
 }
 
-function readConfig(document: YamlValue): ConfigFileSettings {
+function readConfig(table: SettingsTable, document: YamlValue): ConfigFileSettings {
   if (!isSection(document)) throw new Error('want keys and values, such as "name: one"')
   const topLevel = new Map<string, readonly string[]>()
   const nested = new Map<string, readonly string[]>()
   const unknown: string[] = []
-  for (const [path, value] of settings(document, '')) {
+  for (const [path, value] of settings(table, document, '')) {
     // An empty value leaves the default, as in etcd's sample file.
     if (value === null || value === '') continue
     const key = path.toLowerCase()
     const name = flagOf(key)
-    const form = formOf(name)
+    const form = formOf(table, name)
     if (form === undefined) {
       if (SECURITY_SECTION.test(key)) throw unknownSecurityKey(path)
       unknown.push(path)
@@ -125,12 +125,12 @@ function flagOf(key: string): string {
 }
 
 /** The form of a flag's value, or undefined if a config file cannot set it. */
-function formOf(name: string): string | undefined {
+function formOf(table: SettingsTable, name: string): string | undefined {
   const old = Object.hasOwn(OLD_FLAGS, name) ? OLD_FLAGS[name] : undefined
   if (old !== undefined && old.type !== 'renamed') return '<text>'
   const today = old?.to ?? name
-  const isFlag = Object.hasOwn(SERVER_SETTINGS, today) && !NOT_IN_FILE.has(today)
-  return isFlag ? SERVER_SETTINGS[today as ServerFlagName].kind.form : undefined
+  const isFlag = Object.hasOwn(table, today) && !NOT_IN_FILE.has(today)
+  return isFlag ? table[today]?.kind.form : undefined
 }
 
 /**
@@ -138,14 +138,15 @@ function formOf(name: string): string | undefined {
  * order, so `name` overrides `Name`.
  */
 function* settings(
+  table: SettingsTable,
   parent: ConfigFileSection,
   prefix: string,
 ): Generator<readonly [string, YamlValue]> {
   for (const key of Object.keys(parent).toSorted()) {
     const path = prefix + key
     const value = parent[key] ?? null
-    const isFlag = formOf(flagOf(path.toLowerCase())) !== undefined
-    if (isSection(value) && !isFlag) yield* settings(value, `${path}.`)
+    const isFlag = formOf(table, flagOf(path.toLowerCase())) !== undefined
+    if (isSection(value) && !isFlag) yield* settings(table, value, `${path}.`)
     else yield [path, value]
   }
 }

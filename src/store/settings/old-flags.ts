@@ -1,9 +1,9 @@
 import type { FeatureGate } from './feature-gates.ts'
-import type { ServerFlagName } from './server.ts'
+import type { MemberFlagName } from './member-settings.ts'
 
 /** A flag of an older etcd version: renamed, replaced by a feature gate, or removed. */
 export type LegacyEtcdFlag =
-  | { readonly type: 'renamed'; readonly to: ServerFlagName }
+  | { readonly type: 'renamed'; readonly to: MemberFlagName }
   | { readonly type: 'gate'; readonly to: FeatureGate }
   | {
       readonly type: 'gone'
@@ -18,7 +18,7 @@ const gone = (why = 'obsolete and has no effect'): LegacyEtcdFlag & { readonly t
 }
 
 /** Flags that had the prefix `experimental-` until etcd 3.6. */
-const PROMOTED: readonly ServerFlagName[] = [
+const PROMOTED: readonly MemberFlagName[] = [
   'backend-bbolt-freelist-type',
   'bootstrap-defrag-threshold-megabytes',
   'compact-hash-check-time',

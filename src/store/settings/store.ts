@@ -242,7 +242,6 @@ export const STORE_SETTINGS = {
     '',
     'common names allowed in client certificates (etcd has this only in its config file)',
   ),
-  'listen-console-urls': urls('', 'serves the web console on these URLs; https unless on loopback'),
   'local-origins-only': bool(
     'false',
     'serves HTTP requests of web pages only if the page is on localhost, or --cors names it',

@@ -1,5 +1,5 @@
 /**
- * backup: converts between a member's state and etcd's files. It saves and restores snapshot files,
+ * snapshot: converts between a member's state and etcd's files. It saves and restores snapshot files,
  * which are an etcd database (`bolt/`) followed by its SHA-256, and it adopts etcd's data directory
  * (`adopt/`). For a takeover, it also reads the current keys of a snapshot or of kine's SQLite
  * file.

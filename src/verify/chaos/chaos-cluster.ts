@@ -5,7 +5,10 @@ import { connect, Credentials, type Client } from '../../client/index.ts'
 import { realClock } from '../../os/index.ts'
 import { http2Engine } from '../../rpc/http2/index.ts'
 import type { RpcChannel } from '../../rpc/index.ts'
-import { LocalCluster, type ProcessClusterOptions } from '../../store/process/local-cluster/index.ts'
+import {
+  LocalCluster,
+  type ProcessClusterOptions,
+} from '../../store/process/local-cluster/index.ts'
 import { OPERATION_TIMEOUT_MS, PASSWORD, ROOT } from '../workloads/index.ts'
 import { MemberDiskAndClockFaults } from './faults/member-machine.ts'
 import { ProxiedPeerNetwork } from './faults/peer-network.ts'

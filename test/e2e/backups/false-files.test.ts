@@ -13,7 +13,6 @@ import { restoreVolume } from '../../../src/kube/addons/local-volumes/restores/f
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock, runProgram } from '../../../src/os/index.ts'
 import { changeLedger, readLedger } from '../../../src/store/backup/verify/ledger-file.ts'
-import { verifyPlace } from '../../../src/store/backup/verify/round.ts'
 import { proveVolume } from '../../../src/machines/backups/repository/volume.ts'
 import { pruneVolumes } from '../../../src/machines/backups/volumes/prune.ts'
 import { extractFiles } from '../../../src/machines/restores/claims/extract.ts'
@@ -21,6 +20,7 @@ import { filesOfBackup } from '../../../src/machines/restores/claims/point-files
 import { temporaryDir } from '../../harness/processes.ts'
 import { falseFiles, hashOf, type TreeNode } from './false-files.ts'
 import { at, NEVER as signal } from '../../store/snapshot/snapshot-files.ts'
+import { verifyPlace } from '../../../src/machines/backups/verify/verify-place.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
 const folder = (name: string, ...children: TreeNode[]) => ({ name, type: 'dir', children })

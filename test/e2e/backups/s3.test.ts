@@ -12,7 +12,10 @@ import { readAll } from '../../../src/store/backup/archive/place.ts'
 import { connect } from '../../../src/client/index.ts'
 import * as engine from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { findProgram, freePort } from '../../../src/os/index.ts'
-import { prepareRepository, repositoryAt } from '../../../src/machines/backups/repository/repository.ts'
+import {
+  prepareRepository,
+  repositoryAt,
+} from '../../../src/machines/backups/repository/repository.ts'
 import { askServer } from '../../../src/machines/backups/service-check.ts'
 import { at, inPieces, NEVER, order, summed } from '../../store/snapshot/snapshot-files.ts'
 import { keelson } from '../../harness/run-keelson.ts'

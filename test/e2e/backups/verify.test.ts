@@ -12,7 +12,6 @@ import { saveVolumes } from '../../../src/kube/addons/local-volumes/backups/tran
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock } from '../../../src/os/index.ts'
 import { proveRepaired, repairIfNeeded } from '../../../src/machines/backups/repository/repair.ts'
-import { verifyPlace, type VerifyRoundOptions } from '../../../src/store/backup/verify/round.ts'
 import {
   prepareRepository,
   repositoryForNodes,
@@ -26,12 +25,13 @@ import {
 } from '../../../src/kube/api/objects/local-volumes.ts'
 import { savedOf } from '../../../src/kube/api/objects/volume-backup.ts'
 import { changeLedger } from '../../../src/store/backup/verify/ledger-file.ts'
-import { placeProofOf } from '../../../src/machines/backups/verify/publish.ts'
 import { markVolumes } from '../../../src/machines/backups/volumes/marks.ts'
 import { ResticRestServer } from '../../../src/machines/backups/volumes/rest-server.ts'
 import { restUrl } from '../../../src/kube/addons/local-volumes/backups/relay.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { at, NEVER as signal, STORE, summed } from '../../store/snapshot/snapshot-files.ts'
+import { placeProofOf } from '../../../src/store/backup/verify/status.ts'
+import { verifyPlace } from '../../../src/machines/backups/verify/verify-place.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'
 const tell = (): void => {}
@@ -73,7 +73,7 @@ void test(
     }
     const location = { url, s3Endpoint: '', s3Region: '' }
     const place = openPlace(location, {})
-    const verify = (more: Partial<VerifyRoundOptions> = {}) =>
+    const verify = (more: Partial<Parameters<typeof verifyPlace>[0]> = {}) =>
       verifyPlace({ ...bench, location, passwordFile: '', tell, ...more })
     await save('first')
     t.match(await verify(), {

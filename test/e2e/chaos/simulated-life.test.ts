@@ -20,14 +20,18 @@ test('six short days end without a violation or a leak', (t) => {
 test('a member that keeps something of each write is reported as a leak', (t) => {
   const instead =
     'writeEntries(node.log, entries); (globalThis.kept ??= []).push(new Uint8Array(50_000))'
-  const patch = { file: 'raft/core/proposals', find: 'writeEntries(node.log, entries)', instead }
+  const patch = {
+    file: 'store/raft/core/proposals',
+    find: 'writeEntries(node.log, entries)',
+    instead,
+  }
   t.match(live(patch), { status: 1, stdout: /\nLEAK/ })
   t.end()
 })
 
 test('a member that loses events of a watch is reported as a violation', (t) => {
   const find = 'of written?.events ?? []'
-  const patch = { file: 'state/mvcc/watch/hub', find, instead: 'of []' }
+  const patch = { file: 'store/state/mvcc/watch/hub', find, instead: 'of []' }
   t.match(live(patch), { status: 1, stdout: /\nVIOLATION: the watch/ })
   t.end()
 })

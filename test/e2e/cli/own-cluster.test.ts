@@ -11,11 +11,11 @@ import {
 import { join } from 'node:path'
 import { test } from 'tap'
 import { findProgram } from '../../../src/os/index.ts'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { startUp } from '../../harness/up.ts'
 import { startKeelson, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { keelson } from '../../harness/run-keelson.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 const PATIENCE_MS = 90_000
 const OTHER_CLUSTER = `current-context: prod

@@ -5,13 +5,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { test } from 'tap'
 import { SILENT_LOG } from '../../../src/base/index.ts'
-import { authOptions } from '../../../src/store/settings/member/auth-options.ts'
-import { opensslCiphers, refuseSuites } from '../../../src/store/settings/member/cipher-suites.ts'
+import { authOptions } from '../../../src/store/settings/options/auth-options.ts'
+import { opensslCiphers, refuseSuites } from '../../../src/store/settings/options/cipher-suites.ts'
 import { notifyReady } from '../../../src/os/supervisor/notify-ready.ts'
 import { parseServerFlags } from '../../../src/cli/flags/parse-server-flags.ts'
-import { refuseFlags } from '../../../src/store/process/check-settings.ts'
-import { SERVER_SETTINGS, type ServerSettings } from '../../../src/store/settings/server.ts'
-import { upkeepOptions } from '../../../src/store/settings/member/upkeep-options.ts'
+import { upkeepOptions } from '../../../src/store/settings/options/upkeep-options.ts'
+import { SERVER_SETTINGS, type ServerSettings } from '../../../src/machines/member/settings.ts'
+import { refuseFlags } from '../../../src/machines/member/check-settings.ts'
 
 // What `keelson server` makes of flags, variables and etcd's file.
 

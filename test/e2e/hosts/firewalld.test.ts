@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { test } from 'tap'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { IMAGE, PATIENCE_MS, writeImage } from '../../harness/contents.ts'
 import { NODE_FLAGS, startHosts } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { eventually, until } from '../../harness/until.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 const root = resolve('.cache/debian-trixie/root')
 const needs = await needsNodes()

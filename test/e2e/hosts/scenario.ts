@@ -2,11 +2,11 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'
 import { runningCommandOf, temporaryDir } from '../../harness/processes.ts'
 import { eventually } from '../../harness/until.ts'
 import { PATIENCE_MS, writeImage } from '../../harness/contents.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 const BALANCER = '10.243.0.201'
 const VERSIONS = `nft --version; ip -V; iptables --version; containerd --version; runc --version | head -1

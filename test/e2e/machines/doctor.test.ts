@@ -5,11 +5,11 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 import { MAIN, startProgram, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { isInOwnNetwork } from '../../harness/own-network.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 const IP = '192.0.2.1'
 const OWN_FIREWALL = `table inet filter {

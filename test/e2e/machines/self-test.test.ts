@@ -1,9 +1,9 @@
 // The self-test on two machines, of which one has a fault.
 import { test } from 'tap'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { DISK_FLAGS, startHosts } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { until } from '../../harness/until.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 const NO_NODE_PORTS = `apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { test } from 'tap'
 import { freePorts } from '../../../src/os/index.ts'
 import { AlarmAction, AlarmType, method } from '../../../src/proto/index.ts'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { occupy } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { writeTlsFiles } from '../../harness/store/mutual-tls.ts'
 import { untilServes } from '../../harness/store/running-cluster.ts'
 import { ended, NEEDS_ETCD, type TestMove } from './test-move.ts'
 import { ALARM, contentOf, setUp } from './set-up.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 /** The findings of `keelson move check` that are not ok, and its exit status. */
 async function check(rig: TestMove, ...more: string[]): Promise<string> {

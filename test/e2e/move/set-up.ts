@@ -3,12 +3,12 @@ import { rmSync } from 'node:fs'
 import type { Test } from 'tap'
 import type { Client } from '../../../src/client/index.ts'
 import { fromKey } from '../../../src/client/index.ts'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { method } from '../../../src/proto/index.ts'
 import { withFlags, type Contender } from '../../harness/store/contender.ts'
 import { RunningCluster } from '../../harness/store/running-cluster.ts'
 import type { Member } from '../../harness/store/member.ts'
 import { ETCDUTL, TestMove, NEW_ETCD } from './test-move.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 export const ALARM = method('etcdserverpb.Maintenance', 'Alarm')
 const HASH = method('etcdserverpb.Maintenance', 'HashKV')

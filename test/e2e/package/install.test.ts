@@ -30,7 +30,7 @@ const PROGRAM = `
 import { compare, connect, op, pages, prefix, type KeyValue } from 'keelson'
 import { method } from 'keelson/proto'
 import { connect as connectAsBefore } from 'keelson/dist/src/client/index.js'
-import { realClock, realRandom } from 'keelson/dist/src/store/member/index.js'
+import { realClock, realRandom } from 'keelson/dist/src/member/index.js'
 import { method as methodAsBefore } from 'keelson/dist/src/proto/index.js'
 import { http2Engine } from 'keelson/dist/src/rpc/http2/index.js'
 

@@ -12,7 +12,7 @@ const HIDDEN = {
   up: ['--objects', '--console'],
   agent: ['--service-proxy', '--dns', '--cgroups'],
 }
-const OLD_FLAGS = 'dist/src/store/settings/old-flags.js'
+const OLD_FLAGS = 'dist/src/run/settings/old-flags.js'
 /** The import paths whose every name is public, and their modules. */
 const PUBLIC = {
   keelson: 'src/client/index',

@@ -99,7 +99,7 @@ test(
       JSON.stringify(new URL(`../../../src/${path}`, import.meta.url))
     const script = `
     import { ApiCertificateAuthority } from ${source('kube/pki/authority.js')}
-    import { LocalCluster } from ${source('run/local-cluster/index.js')}
+    import { LocalCluster } from ${source('store/process/local-cluster/index.js')}
     const cluster = await LocalCluster.open(process.argv[1], { members: 1 })
     await ApiCertificateAuthority.tokenKey(cluster.dir + '/keys')
     await cluster.start(60_000).finally(() => cluster.stop(10_000))`

@@ -2,7 +2,10 @@
 import t, { test } from 'tap'
 import { converted } from '../../../src/machines/takeover/objects/convert.ts'
 import { differencesOf } from '../../../src/machines/takeover/objects/differences.ts'
-import { rangesIn, type TakeoverDistribution } from '../../../src/machines/takeover/objects/origin.ts'
+import {
+  rangesIn,
+  type TakeoverDistribution,
+} from '../../../src/machines/takeover/objects/origin.ts'
 import { changesBetween } from '../../../src/machines/takeover/changes.ts'
 import { checkObjects, conversionOf } from '../../../src/machines/takeover/check-objects.ts'
 import { withDefaults } from '../../../src/kube/api/defaults.ts'

@@ -2,13 +2,13 @@
 import { realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { findProgram, runProgram } from '../../../src/os/index.ts'
 import { MAIN } from '../../../src/os/program/program-path.ts'
 import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
 import { POSTGRES } from '../addons/volumes/postgres-image.ts'
 import { DISK_FLAGS } from '../../harness/machines.ts'
 import { asAdmin, chartOf, retryStep, type OldCluster } from './old/cluster.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 /** The programs that the old clusters and the shop are made of. */
 export const PROGRAMS = [

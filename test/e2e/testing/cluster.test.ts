@@ -6,7 +6,11 @@ import { pathToFileURL } from 'node:url'
 import { test, type Test } from 'tap'
 import { connect, prefix } from '../../../src/client/index.ts'
 import * as kube from '../../../src/kube/sdk/index.ts'
-import { startCluster, type ClusterOptions, type TestCluster } from '../../../src/local/testing/index.ts'
+import {
+  startCluster,
+  type ClusterOptions,
+  type TestCluster,
+} from '../../../src/local/testing/index.ts'
 import { isAlive, MAIN, temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 

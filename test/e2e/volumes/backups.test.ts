@@ -17,12 +17,11 @@ import {
   type VolumeBackupTransferDeps,
 } from '../../../src/kube/addons/local-volumes/backups/transfer.ts'
 import { restoreVolume } from '../../../src/kube/addons/local-volumes/restores/from-backup.ts'
-import { roomForCopy } from '../../../src/kube/addons/local-volumes/room.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import * as eviction from '../../../src/kube/node/upkeep/thresholds.ts'
-import { findProgram, realClock } from '../../../src/os/index.ts'
-import { BackgroundVolumeBackups } from '../../../src/machines/backups/volumes/background.ts'
+import { findProgram, realClock, roomForCopy } from '../../../src/os/index.ts'
+import { ScheduledVolumeBackups } from '../../../src/machines/backups/volumes/background.ts'
 import {
   prepareRepository,
   repositoryForNodes,
@@ -180,15 +179,17 @@ void test("a restarted node agent runs an interrupted backup's post hook once", 
 
 void test('a volume backup is skipped and counts as failed while an earlier one runs', async (t) => {
   const errors: unknown[] = []
-  const volumes = new BackgroundVolumeBackups({
-    ...SILENT_LOG,
-    error: (_, fields) => errors.push(fields),
-  })
-  const leading = new AbortController()
+  const log = { ...SILENT_LOG, error: (_: string, fields: unknown) => errors.push(fields) }
+  const context = { plan: { keepsVolumes: true }, workDir: '', isProving: () => false, log }
   const saved: string[] = []
-  const save = (file: string) =>
-    volumes.start(file, new AbortController().signal, async () => saved.push(file))
-  volumes.start('first', leading.signal, () => aborted(leading.signal))
+  const runJob = async (_: string, { backup }: { backup: string }, signal: AbortSignal) =>
+    backup === 'first' ? aborted(signal) : saved.push(backup)
+  const api = { apiUrl: '', keysDir: '' }
+  const volumes = new ScheduledVolumeBackups(api, context as never, runJob as never)
+  const leading = new AbortController()
+  const save = (file: string, { signal } = new AbortController()) =>
+    volumes.taken(file, { clusterId: '1' }, signal)
+  save('first', leading)
   save('second')
   leading.abort()
   await volumes.ended()

@@ -3,7 +3,6 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
 import { unlessThrown } from '../../../src/base/index.ts'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
 import { makeCertificates } from '../../harness/certificates.ts'
 import { startKeelson, temporaryDir } from '../../harness/processes.ts'
 import { keelson } from '../../harness/run-keelson.ts'
@@ -12,6 +11,7 @@ import { startStore } from '../../harness/store/test-store.ts'
 import { until } from '../../harness/until.ts'
 import { present } from '../../harness/values.ts'
 import { embedIn } from '../embed/embedding.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 /** Waits until the status has this exit code and exactly these codes that are not notes. */
 async function statusIs(t: Test, flags: string, exitCode: number, ...codes: string[]) {

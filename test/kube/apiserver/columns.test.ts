@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'tap'
-import { durationText, type TableCellGetter } from '../../../src/kube/apiserver/tables/cells.ts'
+import type { TableCellGetter } from '../../../src/kube/apiserver/tables/cells.ts'
 import { columnsOf } from '../../../src/kube/apiserver/tables/kind-columns.ts'
 import { textOf } from '../../../src/kube/api/json.ts'
 import { podCells } from '../../../src/kube/apiserver/tables/pod-cells.ts'
 import { builtInKinds } from '../../../src/kube/api/kinds.ts'
 import type { JsonObject, JsonValue } from '../../../src/proto/index.ts'
+import { ageText } from '../../../src/base/time/age-text.ts'
 
 const NOW = Date.parse('2026-01-01T01:00:00Z')
 /** What Kubernetes 1.37 answers: `group/Kind: column, column type, column +` for `-o wide`. */
@@ -116,6 +117,6 @@ test('Table ages are formatted as kubectl shows them, such as 5m3s or 3d2h', (t)
     [800 * day, '2y70d'],
     [9 * 365 * day, '9y'],
   ]
-  for (const [length, wanted] of cases) t.equal(durationText(length), wanted)
+  for (const [length, wanted] of cases) t.equal(ageText(length), wanted)
   t.end()
 })

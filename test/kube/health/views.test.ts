@@ -8,11 +8,11 @@ import { PersistentVolumeClaim } from '../../../src/kube/api/generated/core.ts'
 import { extended, stopped } from '../../../src/kube/client/heartbeat.ts'
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { judgeCluster } from '../../../src/kube/health/cluster.ts'
-import { notChecked } from '../../../src/kube/health/finding.ts'
 import { judgeQuorum } from '../../../src/store/health/quorum.ts'
 import { readCluster } from '../../../src/kube/health/read.ts'
 import { promptly } from '../../harness/until.ts'
 import { startSecure } from '../control-plane/secure-control-plane.ts'
+import { notChecked } from '../../../src/base/health/finding.ts'
 
 t.setTimeout(180_000)
 const rig = await startSecure(t, [])

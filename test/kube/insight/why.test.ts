@@ -6,7 +6,12 @@ import { Readable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { test } from 'tap'
 import { commandText, kubectl } from '../../../src/kube/insight/why/commands.ts'
-import { explain, parseDestination, reportLines, survey } from '../../../src/kube/insight/why/index.ts'
+import {
+  explain,
+  parseDestination,
+  reportLines,
+  survey,
+} from '../../../src/kube/insight/why/index.ts'
 import { keyLine } from '../../../src/kube/insight/why/key-line.ts'
 import { Deployment, StatefulSet } from '../../../src/kube/api/generated/apps.ts'
 import { ConfigMap, Event, Namespace, Pod } from '../../../src/kube/api/generated/core.ts'
@@ -355,7 +360,9 @@ void test('why accepts the Ingresses of EKS and GKE, which name no Service or no
 })
 
 void test('keyLine finds the line of a stack trace that states the error', async (t) => {
-  for (const trace of readFileSync('test/kube/insight/traces.txt', 'utf8').split('\n----\n').slice(1)) {
+  for (const trace of readFileSync('test/kube/insight/traces.txt', 'utf8')
+    .split('\n----\n')
+    .slice(1)) {
     const [wanted = '', ...log] = trace.split('\n')
     t.match(keyLine(log), wanted)
   }

@@ -1,8 +1,10 @@
 import { test } from 'tap'
 import { judgeAgent } from '../../../src/machines/status/agent.ts'
 import { judgeDisk } from '../../../src/machines/doctor/host-checks/disk.ts'
-import type { HealthFinding } from '../../../src/kube/health/finding.ts'
-import { judgeFirewall, judgeSavedRules } from '../../../src/machines/doctor/host-checks/firewall.ts'
+import {
+  judgeFirewall,
+  judgeSavedRules,
+} from '../../../src/machines/doctor/host-checks/firewall.ts'
 import { judgeCertificates } from '../../../src/store/health/certificates.ts'
 import { judgeReach } from '../../../src/machines/status/joined.ts'
 import { judgeNamespaces } from '../../../src/machines/doctor/host-checks/namespaces.ts'
@@ -14,6 +16,7 @@ import {
   judgeKernel,
   judgeResolver,
 } from '../../../src/machines/doctor/host-checks/system.ts'
+import type { HealthFinding } from '../../../src/base/health/finding.ts'
 
 const GIB = 2 ** 30
 const DAY_MS = 86_400_000

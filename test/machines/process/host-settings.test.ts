@@ -5,7 +5,10 @@ import { hostsFiles } from '../../../src/machines/containerd/hosts.ts'
 import { readLogins } from '../../../src/machines/containerd/logins.ts'
 import { pathOf, unitText } from '../../../src/machines/layout/unit.ts'
 import { chooseRanges, networksIn } from '../../../src/machines/layout/ranges.ts'
-import { readMachineConfig, updateMachineConfig } from '../../../src/machines/settings/machine-config.ts'
+import {
+  readMachineConfig,
+  updateMachineConfig,
+} from '../../../src/machines/settings/machine-config.ts'
 import { CONFIG_KEYS } from '../../../src/machines/settings/machine.ts'
 import { readSettings } from '../../../src/base/settings/setting.ts'
 import { temporaryDir } from '../../harness/processes.ts'

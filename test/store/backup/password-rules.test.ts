@@ -6,7 +6,7 @@ import {
   planPasswordChange,
   type PasswordChangeState,
   type PasswordChangeStep,
-} from '../../../src/store/backup/jobs/password-rules.ts'
+} from '../../../src/store/backup/password/password-rules.ts'
 
 void test('a password is accepted only if it opens the repository and all key archives', async (t) => {
   const cases = [

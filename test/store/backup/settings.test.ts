@@ -1,6 +1,9 @@
 import { test } from 'tap'
 import { locationOf, planBackups } from '../../../src/store/backup/jobs/backup-plan.ts'
-import { assertKeysDecided, memberBackupSettings } from '../../../src/machines/process/member-flags.ts'
+import {
+  assertKeysDecided,
+  memberBackupSettings,
+} from '../../../src/machines/process/member-flags.ts'
 import { BACKUP_SETTINGS } from '../../../src/store/settings/backups.ts'
 import { argumentsOf, givenBy, readSettings } from '../../../src/base/settings/setting.ts'
 

@@ -1,12 +1,28 @@
 // Several stores that save to one place, also with one cluster id.
 import { test } from 'tap'
-import { backupName, describeOlderBackups, familiesAmong } from '../../../src/store/backup/archive/index.ts'
-import { listBackups, sharedRevision, surveyBackups } from '../../../src/store/backup/archive/index.ts'
+import {
+  backupName,
+  describeOlderBackups,
+  familiesAmong,
+} from '../../../src/store/backup/archive/index.ts'
+import {
+  listBackups,
+  sharedRevision,
+  surveyBackups,
+} from '../../../src/store/backup/archive/index.ts'
 import type { BackupOwner, StoreMoment } from '../../../src/store/backup/archive/index.ts'
 import { writeChainStart } from '../../../src/store/backup/changes/chain-start.ts'
 import { generationAt } from '../../../src/store/backup/changes/choose-store.ts'
-import { ChangeArchive, generationsOf, refuseUnrelated } from '../../../src/store/backup/changes/index.ts'
-import { planRestore, takeSnapshot, type BackupPoint } from '../../../src/store/backup/changes/index.ts'
+import {
+  ChangeArchive,
+  generationsOf,
+  refuseUnrelated,
+} from '../../../src/store/backup/changes/index.ts'
+import {
+  planRestore,
+  takeSnapshot,
+  type BackupPoint,
+} from '../../../src/store/backup/changes/index.ts'
 import { chainFileText, chainFolderName } from '../../../src/store/backup/changes/names.ts'
 import { type TermStart, descendFrom, type StoreOrigin } from '../../../src/base/index.ts'
 import { MemoryBucket } from '../../../src/verify/sim/members/bucket.ts'

@@ -1,7 +1,6 @@
 import { test } from 'tap'
 import { OLDER_RELEASE_ERROR } from '../../../src/base/index.ts'
 import { ClientError, type Client } from '../../../src/client/index.ts'
-import { findingText } from '../../../src/kube/health/finding.ts'
 import { judgeLoad } from '../../../src/store/health/load.ts'
 import { checkLoad } from '../../../src/store/health/store.ts'
 import type { Init, LoadResponse, PrefixLoad } from '../../../src/proto/index.ts'
@@ -9,6 +8,7 @@ import type { DiskLoad, LaggingWatch, PeerLoad } from '../../../src/proto/index.
 import type { RpcStatusName } from '../../../src/rpc/index.ts'
 import { bytes } from '../../harness/values.ts'
 import { clientOf, loadReport, seriesOf } from './load-reports.ts'
+import { findingText } from '../../../src/base/health/finding.ts'
 
 type Report = Init<LoadResponse>
 

@@ -10,6 +10,7 @@ import { fileOf, restore } from '../snapshot/memory-backup.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 import { fuzz, inputsAt, mutated, random } from '../../harness/fuzzing.ts'
+import { MEMBER_SETTINGS } from '../../../src/store/settings/member-settings.ts'
 
 // Files that come from elsewhere: a configuration, and a snapshot that is restored unchecked.
 
@@ -37,7 +38,7 @@ void test('a fuzzed config file is either parsed or rejected with a usage error'
     rmSync(path, { force: true })
     writeFileSync(path, mutated(corpus))
     try {
-      readConfigFile(path)
+      readConfigFile(MEMBER_SETTINGS, path)
       read += 1
     } catch (error) {
       if (!(error instanceof UsageError)) throw error

@@ -8,7 +8,12 @@ import {
   type TermStart,
 } from '../../../src/base/index.ts'
 import { readIdentity, writeIdentity } from '../../../src/store/member/disk/data-dir.ts'
-import { NO_VOTE, nextBallot, tryBallot, voteOn } from '../../../src/store/member/identity/agreement.ts'
+import {
+  NO_VOTE,
+  nextBallot,
+  tryBallot,
+  voteOn,
+} from '../../../src/store/member/identity/agreement.ts'
 import type { IdProposal, IdVote } from '../../../src/store/member/identity/agreement.ts'
 import { listSetAside, recoverAlone, takeBackSetAside } from '../../../src/store/member/index.ts'
 import { readKey } from '../../../src/store/state/mvcc/index.ts'

@@ -1,5 +1,11 @@
 import { test } from 'tap'
-import { DiskError, latin1ToBytes, seededRandom, SILENT_LOG, sleep } from '../../../src/base/index.ts'
+import {
+  DiskError,
+  latin1ToBytes,
+  seededRandom,
+  SILENT_LOG,
+  sleep,
+} from '../../../src/base/index.ts'
 import type { Clock } from '../../../src/base/index.ts'
 import { Lessor } from '../../../src/store/state/lease/index.ts'
 // The parts are no one else's business, so the door does not show them.
@@ -14,7 +20,11 @@ import { realClock } from '../../../src/os/index.ts'
 import { BatchingBackend } from '../../../src/store/member/disk/batching-backend.ts'
 import { MEMBER_DEFAULTS, MemberError } from '../../../src/store/member/index.ts'
 import { codec } from '../../../src/proto/index.ts'
-import type { Entry, ProposalRefusal, RaftStorageWrite } from '../../../src/store/raft/core/index.ts'
+import type {
+  Entry,
+  ProposalRefusal,
+  RaftStorageWrite,
+} from '../../../src/store/raft/core/index.ts'
 import { createWorld, MemoryDisk, type SimWorld } from '../../../src/verify/sim/index.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 

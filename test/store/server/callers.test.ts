@@ -4,10 +4,16 @@ import { test, type Test } from 'tap'
 import { AuthStore, AuthError } from '../../../src/store/state/auth/index.ts'
 import { SyncListenerPromise } from '../../../src/base/index.ts'
 import type { Member } from '../../../src/store/member/index.ts'
-import { createAuthService, type AuthServiceOptions } from '../../../src/store/server/services/auth.ts'
+import {
+  createAuthService,
+  type AuthServiceOptions,
+} from '../../../src/store/server/services/auth.ts'
 import { authorized } from '../../../src/store/server/auth/authorization.ts'
 import { bcryptHasher } from '../../../src/store/server/auth/bcrypt-hasher.ts'
-import { CallerAuthenticator, type JwtTokenProvider } from '../../../src/store/server/auth/callers.ts'
+import {
+  CallerAuthenticator,
+  type JwtTokenProvider,
+} from '../../../src/store/server/auth/callers.ts'
 import { PasswordHashQueue } from '../../../src/store/server/auth/hash-queue.ts'
 import { jwtTokens, type JwtOptions } from '../../../src/store/server/auth/jwt.ts'
 import { CachingPasswordVerifier } from '../../../src/store/server/auth/password-checks.ts'

@@ -1,9 +1,14 @@
 import { test } from 'tap'
-import { Measure, noTotals, type LoadStep, type MemberLoadReport } from '../../../src/store/member/index.ts'
+import {
+  Measure,
+  noTotals,
+  type LoadStep,
+  type MemberLoadReport,
+} from '../../../src/store/member/index.ts'
 import {
   isStoreAsOpenAsMetrics,
   type StoreAccessSettings,
-} from '../../../src/store/settings/member/open-store.ts'
+} from '../../../src/store/settings/options/open-store.ts'
 import { createMetrics } from '../../../src/store/server/http/index.ts'
 import { FakeMember } from './fake-member.ts'
 

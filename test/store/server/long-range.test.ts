@@ -1,5 +1,10 @@
 import { test } from 'tap'
-import { seededRandom, TimeSliceScheduler, type Clock, type Random } from '../../../src/base/index.ts'
+import {
+  seededRandom,
+  TimeSliceScheduler,
+  type Clock,
+  type Random,
+} from '../../../src/base/index.ts'
 import { MemberError, type Member } from '../../../src/store/member/index.ts'
 import { range, type MvccStore } from '../../../src/store/state/mvcc/index.ts'
 import {

@@ -2,7 +2,10 @@ import { test } from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
 import { codec, EncodedMessage, type Event, type Init } from '../../../src/proto/index.ts'
 import { RpcError } from '../../../src/rpc/index.ts'
-import { fragments, type WatchEventsReply } from '../../../src/store/server/services/watch/fragments.ts'
+import {
+  fragments,
+  type WatchEventsReply,
+} from '../../../src/store/server/services/watch/fragments.ts'
 import { seedsOf } from '../../harness/seeds.ts'
 import { copyStore, del, HubWorld, put, write } from '../state/mvcc/watch-fixture.ts'
 import { base64, WatchedMember, type Call } from './watch-fakes.ts'

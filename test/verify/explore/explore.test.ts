@@ -91,7 +91,7 @@ test('each documented difference from etcd-io/raft is the subject of a scope', (
 test("each of the simulator's mutants of the core is planted, and each patch applies", (t) => {
   const planted = new Set(PLANTED_BUGS.map(({ patch }) => JSON.stringify(patch)))
   for (const { name, patch } of MUTANTS.filter(({ patch }) =>
-    patch.file.startsWith('raft/core/'),
+    patch.file.startsWith('store/raft/core/'),
   )) {
     t.ok(planted.has(JSON.stringify(patch)), name)
   }

@@ -20,7 +20,7 @@ function mutant(name: string, scope: string, difference?: PlantedBug['difference
 }
 
 function patch(file: string, find: string, instead: string): Patch {
-  return { file: `raft/core/${file}`, find, instead }
+  return { file: `store/raft/core/${file}`, find, instead }
 }
 
 const OF_DIFFERENCES: readonly PlantedBug[] = [

@@ -6,31 +6,35 @@ function returns(file: string, head: string, value: string): Patch {
   return { file, find: `${head} {`, instead: `${head} { return ${value};` }
 }
 
-const SAME_STORE = returns('raft/transport/store-tag', 'function isSameStore(one, other)', 'true')
+const SAME_STORE = returns(
+  'store/raft/transport/store-tag',
+  'function isSameStore(one, other)',
+  'true',
+)
 const ONE_HISTORY = returns('base/lineage/term-history', 'function haveParted(one, other)', 'false')
-const LEADER_HAS_ALL = returns('member/membership/store-guard', 'hasParted(theirs)', 'false')
+const LEADER_HAS_ALL = returns('store/member/membership/store-guard', 'hasParted(theirs)', 'false')
 const NONE_LOST = returns(
   'base/lineage/term-history',
   'function lostAfter({ time, revision }, terms)',
   'undefined',
 )
 const NOTHING_ASIDE = returns(
-  'member/repair/rebuild-member',
+  'store/member/repair/rebuild-member',
   'function setDifferingAside(deps, identity)',
   'undefined',
 )
 const NO_CALLERS: Patch = {
-  file: 'member/lifecycle/bootstrap',
+  file: 'store/member/lifecycle/bootstrap',
   find: 'listenPeerUrls.length === 0 || foundingListenMs === 0',
   instead: 'true',
 }
 const NO_OLDER_BACKUPS = returns(
-  'backup/archive/stores',
+  'store/backup/archive/stores',
   'function describeOlderBackups(place, clusterId)',
   'undefined',
 )
 const BACKUPS_BY_CLUSTER: Patch = {
-  file: 'backup/owner',
+  file: 'store/snapshot/owner',
   find: 'identity: member.storeIdentity',
   instead: 'identity: undefined',
 }

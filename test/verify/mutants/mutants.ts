@@ -29,7 +29,7 @@ const RAFT: readonly Mutant[] = [
   {
     name: 'commits what one voter has',
     patch: patch(
-      'raft/core/commit',
+      'store/raft/core/commit',
       'quorumValue(node.conf,',
       '((conf, of) => Math.max(...conf.voters.map(of)))(node.conf,',
     ),
@@ -38,14 +38,14 @@ const RAFT: readonly Mutant[] = [
   },
   {
     name: 'commits entries of earlier terms by counting',
-    patch: patch('raft/core/commit', '|| termAt(node.log, index) !== node.term', ''),
+    patch: patch('store/raft/core/commit', '|| termAt(node.log, index) !== node.term', ''),
     world: CORES,
     seedsMax: 2000,
   },
   {
     name: 'commits with half of an even number',
     patch: patch(
-      'raft/core/quorum',
+      'store/raft/core/quorum',
       'values[voters.length >> 1]',
       'values[(voters.length - 1) >> 1]',
     ),
@@ -54,20 +54,20 @@ const RAFT: readonly Mutant[] = [
   },
   {
     name: 'is elected by half of an even number',
-    patch: patch('raft/core/quorum', '(voters.length >> 1) + 1', '(voters.length + 1) >> 1'),
+    patch: patch('store/raft/core/quorum', '(voters.length >> 1) + 1', '(voters.length + 1) >> 1'),
     world: contests(4, 2),
     seedsMax: 500,
   },
   {
     name: 'votes for every candidate of a term',
-    patch: patch('raft/core/vote', 'const able = node.vote === from', 'const able = true'),
+    patch: patch('store/raft/core/vote', 'const able = node.vote === from', 'const able = true'),
     world: CORES,
     seedsMax: 200,
   },
   {
     name: 'votes for logs that lack entries',
     patch: patch(
-      'raft/core/vote',
+      'store/raft/core/vote',
       'able && isUpToDate(node.log, message.lastIndex, message.lastTerm)',
       'able',
     ),
@@ -77,7 +77,7 @@ const RAFT: readonly Mutant[] = [
   {
     name: 'tells its vote before the disk has it',
     patch: patch(
-      'raft/core/vote',
+      'store/raft/core/vote',
       "node.promises.push({ type: 'voteReply'",
       "node.outbox.push({ type: 'voteReply'",
     ),
@@ -87,7 +87,7 @@ const RAFT: readonly Mutant[] = [
   {
     name: 'forgets its vote in a restart',
     patch: patch(
-      'raft/core/ready',
+      'store/raft/core/ready',
       'return { entries, hardState, snapshot, replies }',
       'return { entries, hardState: hardState && { ...hardState, vote: 0n }, snapshot, replies }',
     ),
@@ -96,26 +96,26 @@ const RAFT: readonly Mutant[] = [
   },
   {
     name: 'votes on the strength of a log that has lost its end',
-    patch: patch('raft/core/vote', 'granted && isUnsure(node)', 'false'),
+    patch: patch('store/raft/core/vote', 'granted && isUnsure(node)', 'false'),
     world: LOST_ENDS,
     seedsMax: 1000,
   },
   {
     name: 'counts its own vote though its log has lost its end',
-    patch: patch('raft/core/campaign', 'isUnsure(node) ?', 'false ?'),
+    patch: patch('store/raft/core/campaign', 'isUnsure(node) ?', 'false ?'),
     world: LOST_ENDS,
     seedsMax: 1000,
   },
   {
     name: 'counts a refusal as a vote',
-    patch: patch('raft/core/candidate', "reject ? 'refused' : grant", 'grant'),
+    patch: patch('store/raft/core/candidate', "reject ? 'refused' : grant", 'grant'),
     world: CORES,
     seedsMax: 100,
   },
   {
     name: 'acknowledges entries before the disk has them',
     patch: patch(
-      'raft/core/follower',
+      'store/raft/core/follower',
       "node.promises.push({ type: 'appendReply'",
       "node.outbox.push({ type: 'appendReply'",
     ),
@@ -124,20 +124,24 @@ const RAFT: readonly Mutant[] = [
   },
   {
     name: 'acknowledges by a write whose entries were replaced',
-    patch: patch('raft/core/follower', 'cutInflight(node.writes, first)', 'void 0'),
+    patch: patch('store/raft/core/follower', 'cutInflight(node.writes, first)', 'void 0'),
     world: CORES,
     seedsMax: 2000,
   },
   {
     name: 'applies what its own disk does not have',
-    patch: patch('raft/core/handout', 'Math.min(log.committed, log.durable)', 'log.committed'),
+    patch: patch(
+      'store/raft/core/handout',
+      'Math.min(log.committed, log.durable)',
+      'log.committed',
+    ),
     world: CORES,
     seedsMax: 100,
   },
   {
     name: 'takes the word of others for what its own log has committed',
     patch: patch(
-      'raft/core/log',
+      'store/raft/core/log',
       'if (termAt(log, commit) === commitTerm)',
       'if (commit <= lastIndex(log))',
     ),
@@ -147,7 +151,7 @@ const RAFT: readonly Mutant[] = [
   {
     name: 'tells followers to commit what they may not have',
     patch: patch(
-      'raft/core/heartbeat',
+      'store/raft/core/heartbeat',
       'Math.min(progress.matched, node.log.committed)',
       'node.log.committed',
     ),
@@ -156,20 +160,20 @@ const RAFT: readonly Mutant[] = [
   },
   {
     name: 'answers reads without asking whether it still leads',
-    patch: patch('raft/core/read-index', 'if (leaseHolds(node))', 'if (true)'),
+    patch: patch('store/raft/core/read-index', 'if (leaseHolds(node))', 'if (true)'),
     world: CORES,
     seedsMax: 100,
   },
   {
     name: 'answers reads before it knows what was committed',
-    patch: patch('raft/core/read-index', 'node.termCommitted &&', ''),
+    patch: patch('store/raft/core/read-index', 'node.termCommitted &&', ''),
     world: CORES,
     seedsMax: 500,
   },
   {
     name: 'takes a membership change while another is under way',
     patch: patch(
-      'raft/core/leader',
+      'store/raft/core/leader',
       'node.pendingConfIndex = lastIndex(node.log)',
       'node.pendingConfIndex = 0',
     ),
@@ -182,7 +186,7 @@ const STORAGE: readonly Mutant[] = [
   {
     name: 'does not sync its log',
     patch: patch(
-      'raft/log/raft-log',
+      'store/raft/log/raft-log',
       'batch(writes, { sync: true })',
       'batch(writes, { sync: false })',
     ),
@@ -191,26 +195,30 @@ const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'does not replay the journal of its log',
-    patch: patch('member/disk/values/open-values', '[...writes, cursorWrite', '[cursorWrite'),
+    patch: patch('store/member/disk/values/open-values', '[...writes, cursorWrite', '[cursorWrite'),
     world: MEMBERS,
     seedsMax: 10,
   },
   {
     name: 'stores a pointer before its value is durable',
-    patch: patch('member/disk/values/value-writer', 'await folder.append(', 'void folder.append('),
+    patch: patch(
+      'store/member/disk/values/value-writer',
+      'await folder.append(',
+      'void folder.append(',
+    ),
     world: MEMBERS,
     seedsMax: 10,
   },
   {
     name: 'removes a value file before the batch that emptied it is durable',
-    patch: patch('member/disk/values/reclaimer', 'if (empty.length > 0)', 'if (false)'),
+    patch: patch('store/member/disk/values/reclaimer', 'if (empty.length > 0)', 'if (false)'),
     world: MEMBERS,
     seedsMax: 30,
   },
   {
     name: 'keeps its promises while the write is under way (#14370)',
     patch: patch(
-      'member/loop/log-writer',
+      'store/member/loop/log-writer',
       'await this.#append(batch); this.#host.persisted(batch)',
       'const written = this.#append(batch); this.#host.persisted(batch); await written',
     ),
@@ -220,7 +228,7 @@ const STORAGE: readonly Mutant[] = [
   {
     name: 'applies again what its state already holds (#13766)',
     patch: patch(
-      'state/apply/state-machine',
+      'store/state/apply/state-machine',
       'encodePosition(this.#position)',
       'encodePosition({ ...this.#position, index: Math.max(1, this.#position.index - 1) })',
     ),
@@ -230,7 +238,7 @@ const STORAGE: readonly Mutant[] = [
   {
     name: 'leaves its place out when it defragments (#14685)',
     patch: patch(
-      'member/disk/batching-backend',
+      'store/member/disk/batching-backend',
       'for (const save of this.#saves)',
       // The first one saves the place in the log.
       'for (const save of sync ? this.#saves.slice(1) : this.#saves)',
@@ -241,7 +249,7 @@ const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'answers reads after a pause without asking whether it still leads (#20418)',
-    patch: patch('raft/core/read-index', 'if (leaseHolds(node))', 'if (true)'),
+    patch: patch('store/raft/core/read-index', 'if (leaseHolds(node))', 'if (true)'),
     // One that only pauses finds word of its successor before the reads that wait for it.
     world: members([], ['moved']),
     seedsMax: 30,
@@ -249,7 +257,7 @@ const STORAGE: readonly Mutant[] = [
   {
     name: 'cuts its log behind a state that is not synced',
     patch: patch(
-      'member/upkeep/housekeeper',
+      'store/member/upkeep/housekeeper',
       'await this.#commit(true); this.#snapshots',
       'await this.#commit(false); this.#snapshots',
     ),
@@ -258,14 +266,14 @@ const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'proposes again what a leader may have taken',
-    patch: patch('member/loop/proposals', '|| !undelivered.has(request.data)', ''),
+    patch: patch('store/member/loop/proposals', '|| !undelivered.has(request.data)', ''),
     world: RUSH,
     seedsMax: 20,
   },
   {
     name: 'answers reads before it has applied what they must see',
     patch: patch(
-      'member/loop/read-queue',
+      'store/member/loop/read-queue',
       'this.#placed.filter(({ index }) => index <= applied)',
       'this.#placed.filter(() => true)',
     ),
@@ -277,20 +285,24 @@ const STORAGE: readonly Mutant[] = [
 const STATE: readonly Mutant[] = [
   {
     name: 'does not look at the conditions of a transaction',
-    patch: patch('state/mvcc/txn', 'holdAll(view, request.compare, looks)', 'true'),
+    patch: patch('store/state/mvcc/txn', 'holdAll(view, request.compare, looks)', 'true'),
     world: MEMBERS,
     seedsMax: 3,
   },
   {
     name: 'leaves some keys undeleted',
-    patch: patch('state/mvcc/write', 'seen(index);', 'if (place === 2) return true; seen(index);'),
+    patch: patch(
+      'store/state/mvcc/write',
+      'seen(index);',
+      'if (place === 2) return true; seen(index);',
+    ),
     world: MEMBERS,
     seedsMax: 5,
   },
   {
     name: 'reads in a transaction what was compacted, once it has written (#18667)',
     patch: patch(
-      'state/mvcc/txn',
+      'store/state/mvcc/txn',
       'request.revision !== 0 && request.revision < view.compactRevision',
       'false',
     ),
@@ -300,7 +312,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'compacts a version that can still be read',
     patch: patch(
-      'state/mvcc/history/compaction',
+      'store/state/mvcc/history/compaction',
       'index.firstKept(this.#scheduled)',
       'index.firstKept(this.#scheduled + 3)',
     ),
@@ -310,7 +322,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'loses an event of a revision with several',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'of written?.events ?? []',
       'of (written?.events ?? []).slice(0, 2)',
     ),
@@ -320,7 +332,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'forgets what watchers are owed when a snapshot comes',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'Math.max(watcher.next, reached + 1)',
       'Math.max(watcher.next, this.revision + 1)',
     ),
@@ -330,7 +342,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'reports progress before the events',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'return told && watcher.startRevision <= this.revision',
       'return true',
     ),
@@ -339,7 +351,11 @@ const STATE: readonly Mutant[] = [
   },
   {
     name: 'leaves watchers on the state that a snapshot has replaced',
-    patch: patch('member/running-member', 'this.watchHub.rebind(next.machine.store)', 'void 0'),
+    patch: patch(
+      'store/member/running-member',
+      'this.watchHub.rebind(next.machine.store)',
+      'void 0',
+    ),
     world: members([], ['isolate', 'pause']),
     seedsMax: 10,
   },
@@ -349,14 +365,14 @@ const STATE: readonly Mutant[] = [
 const WATCHES: readonly Mutant[] = [
   {
     name: 'reports progress to a stream when one of its watches is there (#15220)',
-    patch: patch('server/services/watch/stream', '!watchers.every(', '!watchers.some('),
+    patch: patch('store/server/services/watch/stream', '!watchers.every(', '!watchers.some('),
     world: MEMBERS,
     seedsMax: 30,
   },
   {
     name: 'reports progress of before a watch was to start (#20221)',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       `const told = watcher.state === 'synced' && watcher.next <= this.revision + 1;
        return told && watcher.startRevision <= this.revision`,
       `return watcher.state === 'synced'`,
@@ -367,7 +383,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'tells a watch of the future what was before (#20221)',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'if (watcher.next > revision) continue; const batch',
       'const batch',
     ),
@@ -377,7 +393,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'begins watches anew when a snapshot comes (#15271)',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'Math.max(watcher.next, reached + 1)',
       'Math.max(watcher.startRevision, 1)',
     ),
@@ -387,7 +403,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'tells the last event again when a watch goes on (#17247)',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       `if (watcher.state !== 'stalled') return;`,
       `if (watcher.state !== 'stalled') return; watcher.next -= 1;`,
     ),
@@ -397,7 +413,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'loses events of a watch that is not read (#17529)',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'watcher.next = revision; if',
       'watcher.next = revision + 1; if',
     ),
@@ -407,7 +423,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'takes the revision of a compaction for compacted',
     patch: patch(
-      'state/mvcc/watch/hub',
+      'store/state/mvcc/watch/hub',
       'watcher.next < compactRevision',
       'watcher.next <= compactRevision',
     ),
@@ -417,7 +433,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'forgets the delete that a compaction stands at (#17780, #18089, #19179)',
     patch: patch(
-      'state/mvcc/key-index/key-index',
+      'store/state/mvcc/key-index/key-index',
       'if (this.mainAt(place) < revision)',
       'if (true)',
     ),
@@ -430,7 +446,7 @@ const ACCESS: readonly Mutant[] = [
   {
     name: 'forgets in a restart how often users and roles had changed (#14571)',
     patch: patch(
-      'state/auth/auth',
+      'store/state/auth/auth',
       'this.#state = decodeState(value)',
       'this.#state = { ...decodeState(value), revision: 1 }',
     ),
@@ -439,14 +455,14 @@ const ACCESS: readonly Mutant[] = [
   },
   {
     name: 'goes by permissions that were taken back',
-    patch: patch('state/auth/auth', 'this.#spans.clear()', 'void 0'),
+    patch: patch('store/state/auth/auth', 'this.#spans.clear()', 'void 0'),
     world: members(['access']),
     seedsMax: 10,
   },
   {
     name: 'asks for no permission in a transaction within another',
     patch: patch(
-      'state/auth/permit',
+      'store/state/auth/permit',
       'permitTxn(permits, author, op.requestTxn, judged)',
       'void 0',
     ),
@@ -455,14 +471,14 @@ const ACCESS: readonly Mutant[] = [
   },
   {
     name: 'shows what was there to who may only write',
-    patch: patch('state/auth/permit', 'request.prevKv && !spans.read.has(key)', 'false'),
+    patch: patch('store/state/auth/permit', 'request.prevKv && !spans.read.has(key)', 'false'),
     world: members(['access']),
     seedsMax: 20,
   },
   {
     name: 'lets anybody watch',
     patch: patch(
-      'server/services/watch/permission',
+      'store/server/services/watch/permission',
       'permitRange(member.auth, author',
       'void (member.auth, author',
     ),
@@ -472,7 +488,7 @@ const ACCESS: readonly Mutant[] = [
   {
     name: 'lets anybody end a lease',
     patch: patch(
-      'state/apply/permit-request',
+      'store/state/apply/permit-request',
       'permitLease(permits, author, leaseRevoke.ID)',
       'void 0',
     ),
@@ -484,31 +500,35 @@ const ACCESS: readonly Mutant[] = [
 const LEASES: readonly Mutant[] = [
   {
     name: 'ends leases as soon as it leads',
-    patch: patch('state/lease/lessor', 'Math.max(endMs, graceEndMs) + extendMs', 'nowMs'),
+    patch: patch('store/state/lease/lessor', 'Math.max(endMs, graceEndMs) + extendMs', 'nowMs'),
     world: members(['leases']),
     seedsMax: 5,
   },
   {
     name: 'trusts a clock that stood still while another led',
-    patch: patch('member/loop/leader-calls', 'Math.max(...passed)', 'passed[0]'),
+    patch: patch('store/member/loop/leader-calls', 'Math.max(...passed)', 'passed[0]'),
     world: sleepy(['suspend']),
     seedsMax: 150,
   },
   {
     name: 'renews what the next leader will end before',
-    patch: patch('member/upkeep/leases', 'if (!checkpointed)', 'if (true)'),
+    patch: patch('store/member/upkeep/leases', 'if (!checkpointed)', 'if (true)'),
     world: HEIRS,
     seedsMax: 20,
   },
   {
     name: 'does not forget a renewal that came too late',
-    patch: patch('state/lease/lessor', 'if (lease.expiryMs <= nowMs)', 'if (false)'),
+    patch: patch('store/state/lease/lessor', 'if (lease.expiryMs <= nowMs)', 'if (false)'),
     world: sleepy(['pause', 'slowDisk']),
     seedsMax: 60,
   },
   {
     name: 'never ends a lease',
-    patch: patch('member/upkeep/lease-expiry', 'for (const id of due)', 'for (const id of [])'),
+    patch: patch(
+      'store/member/upkeep/lease-expiry',
+      'for (const id of due)',
+      'for (const id of [])',
+    ),
     world: members(['leases']),
     seedsMax: 3,
   },
@@ -546,7 +566,7 @@ const CLIENT: readonly Mutant[] = [
   {
     name: 'leaves the last of the held writes waiting for their turn',
     patch: patch(
-      'member/loop/write-gate',
+      'store/member/loop/write-gate',
       'if (this.#held === 0) return false',
       'if (this.#held < 20) return false',
     ),

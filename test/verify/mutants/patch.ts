@@ -1,6 +1,6 @@
 /** One change of the compiled source of `src/`: production code has no trace of it. */
 export interface Patch {
-  /** Under `src/`, without its ending: `raft/commit`. */
+  /** Under `src/`, without its ending: `store/raft/core/commit`. */
   readonly file: string
   /** What stands there exactly once; any white space stands for any. */
   readonly find: string

@@ -21,7 +21,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     // The simulators have a disk of their own, so only a real power cut shows this.
     name: 'the log is not synced',
     patch: {
-      file: 'member/disk/level/level-store',
+      file: 'store/member/disk/level/level-store',
       find: 'batch.write({ sync })',
       instead: 'batch.write({ sync: false })',
     },
@@ -39,7 +39,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'a backup leaves a volume out',
     patch: {
-      file: 'run/backups/volumes/save',
+      file: 'machines/backups/volumes/save',
       find: 'const results =',
       instead: 'all = all.slice(1); const results =',
     },

@@ -62,7 +62,7 @@ export const VOLUMES: readonly Mutant[] = [
   // What is called saved can be restored.
   mutant(
     'prunes the last backup of a volume',
-    'run/backups/repository/retention',
+    'machines/backups/repository/retention',
     '!needed.has(`${backup}/${volume}`) &&',
     '',
   ),
@@ -71,7 +71,7 @@ export const VOLUMES: readonly Mutant[] = [
   {
     ...mutant(
       'keeps the last backup of a volume, and not that of its claim',
-      'run/backups/repository/retention',
+      'machines/backups/repository/retention',
       'rules.claims.flatMap((claim) => {',
       `rules.claims.flatMap(({ bound, volumes }) => {
       const claim = { claim: '', bound, volumes: new Map([...volumes.keys()].map((v) => [v])) }`,
@@ -80,7 +80,7 @@ export const VOLUMES: readonly Mutant[] = [
   },
   mutant(
     'restores an older backup over a volume that has failed over',
-    'admin/restores/plan',
+    'machines/restores/claims/plan',
     'assertNoFailover(plan, survey, request)',
     '',
   ),
@@ -98,7 +98,7 @@ export const VOLUMES: readonly Mutant[] = [
   ),
   mutant(
     'says that a restored claim has no backup',
-    'run/backups/repository/retention',
+    'machines/backups/repository/retention',
     "one.relation === 'present' || one.relation === 'displaced'",
     'one.isOfBoundVolume',
   ),

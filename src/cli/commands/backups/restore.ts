@@ -2,11 +2,7 @@ import { isIP } from 'node:net'
 import { Command, InvalidArgumentError } from 'commander'
 import { parseWhen } from '../../../base/index.ts'
 import { realClock } from '../../../os/index.ts'
-import {
-  BACKUP_SETTINGS,
-  RESTORE_TO_HELP,
-  type RestorePointChoice,
-} from '../../../store/settings/backups.ts'
+import { BACKUP_SETTINGS, RESTORE_TO_HELP } from '../../../store/settings/backups.ts'
 import { named, toggle } from '../../../base/settings/kinds.ts'
 import { INIT_SETTINGS } from '../../../machines/settings/machine.ts'
 import {
@@ -23,6 +19,7 @@ import { init } from '../join.ts'
 import { up } from '../up.ts'
 import { restoreClaimCommand, restoreNamespaceCommand } from './restore-files.ts'
 import { restoreVolumesCommand } from './volume.ts'
+import type { RestorePointChoice } from '../../../machines/settings/restore-point.ts'
 
 const HELP = `
 If all machines are lost, run these commands on a new machine. PLACE is the

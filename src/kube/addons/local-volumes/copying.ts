@@ -3,12 +3,16 @@ import { constants, copyFile, rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import { CsiError } from '../../csi-protocol/driver.ts'
-import { isWithin, readMountTable, runProgram } from '../../../os/index.ts'
-import { removeFolders } from './folder-store.ts'
+import {
+  isWithin,
+  readMountTable,
+  runProgram,
+  removeFolders,
+  roomForCopy,
+} from '../../../os/index.ts'
 import { mountsOf, podOf } from './mounts.ts'
 import { hasInner, snapshotWithInner } from './pool/inner.ts'
 import { btrfs } from './pool/subvolumes.ts'
-import { roomForCopy } from './room.ts'
 import type { LocalVolumeStorage } from './storage.ts'
 import { copyLive } from './trees/live-copy.ts'
 

@@ -2,7 +2,14 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, mkdtemp, open, readdir, readFile, rename, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { ifExists, isWithin, makeFolder, runProgram, syncFolder } from '../../../os/index.ts'
+import {
+  ifExists,
+  isWithin,
+  makeFolder,
+  runProgram,
+  syncFolder,
+  removeFolders,
+} from '../../../os/index.ts'
 import { POOLED_PREFIX } from '../../api/objects/local-volumes.ts'
 import { isPooled } from './names.ts'
 import { clear, type BtrfsVolumePool } from './pool/pool.ts'
@@ -172,11 +179,6 @@ export async function makeEmptyData(pool: BtrfsVolumePool, dir: string): Promise
   await (isWithin(dir, pool.dir) ? btrfs('subvolume', 'create', dir) : mkdir(dir))
   await chmod(dir, 0o777)
   await syncFolder(dir)
-}
-
-/** By `rm`, because a container can nest folders deeper than a path may be long. */
-export async function removeFolders(dirs: readonly string[]): Promise<void> {
-  if (dirs.length > 0) await runProgram(['rm', '-rf', '--', ...dirs])
 }
 
 async function writeDurably(file: string, facts: object): Promise<void> {

@@ -15,9 +15,6 @@ import { refersTo } from '../objects/volumes.ts'
 
 /** On a claim, by a user: `true` if its files may be lost, or another program saves them. */
 export const NEEDS_NO_BACKUP = 'keelson.io/needs-no-backup'
-/** An older proof says little about the backups of today. The alerts use the same limit. */
-export const PROOF_AGE_MS_MAX: number = 14 * 86_400_000
-
 /** Times are Unix milliseconds. */
 export interface ClaimBackupProtection {
   readonly namespace: string

@@ -6,12 +6,7 @@ import type {
   VolumePlacement,
 } from './volume-placement.ts'
 import { revisionOf } from './volume-version.ts'
-
-/**
- * A restore raises the store's revision by this much, to pass all that were given out after the
- * backup. This jump also reveals a restore that has left no record: that of an older release.
- */
-export const RESTORE_BUMP = 1_000_000_000
+import { RESTORE_BUMP } from '../../../base/backups/restore-bump.ts'
 
 export type ReplicatedVolumePhase =
   /** The primary makes the files of a new epoch. No other node gives up anything meanwhile. */

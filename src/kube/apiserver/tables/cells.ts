@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, textOf } from '../../api/json.ts'
+import { ageText } from '../../../base/time/age-text.ts'
 
 /** A cell's text that depends on the time. It keeps no object alive, so it can be cached. */
 export type TimeDependentCell = (now: number) => string
@@ -17,30 +18,13 @@ export function ageOf(
 ): string | TimeDependentCell {
   const since = typeof time === 'string' ? Date.parse(time) : Number.NaN
   if (Number.isNaN(since)) return `${before}<unknown>${after}`
-  return (now) => before + durationText(now - since) + after
+  return (now) => before + ageText(now - since) + after
 }
 
 /** How far a time is from now: `in 5m`, `3h ago`. */
 export function distanceOf(time: string): TimeDependentCell {
   const end = Date.parse(time)
-  return (now) => (end > now ? `in ${durationText(end - now)}` : `${durationText(now - end)} ago`)
-}
-
-/** Formats a duration as kubectl does. */
-export function durationText(milliseconds: number): string {
-  const seconds = Math.max(0, Math.floor(milliseconds / 1000))
-  const minutes = Math.floor(seconds / 60)
-  const hours = Math.floor(minutes / 60)
-  const days = Math.floor(hours / 24)
-  if (seconds < 120) return `${seconds}s`
-  if (minutes < 10) return `${minutes}m${seconds % 60 === 0 ? '' : `${seconds % 60}s`}`
-  if (minutes < 180) return `${minutes}m`
-  if (hours < 8) return `${hours}h${minutes % 60 === 0 ? '' : `${minutes % 60}m`}`
-  if (hours < 48) return `${hours}h`
-  if (days < 8) return `${days}d${hours % 24 === 0 ? '' : `${hours % 24}h`}`
-  if (days < 730) return `${days}d`
-  const years = Math.floor(days / 365)
-  return years < 8 && days % 365 !== 0 ? `${years}y${days % 365}d` : `${years}y`
+  return (now) => (end > now ? `in ${ageText(end - now)}` : `${ageText(now - end)} ago`)
 }
 
 /** The steps of the paths that columns name, which are all constants. */

@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { selectorText } from '../../api/label-selector.ts'
 import { isObject, textIn, textOf } from '../../api/json.ts'
-import { at, durationText, flag, isTrue, listAt, objectsAt, size, someOf, text } from './cells.ts'
+import { at, flag, isTrue, listAt, objectsAt, size, someOf, text } from './cells.ts'
 import {
   AGE,
   booleanColumn,
@@ -13,6 +13,7 @@ import {
   type PrinterColumnsByKind,
 } from './columns.ts'
 import { isNumber } from '../../api/numbers/wide-integer.ts'
+import { ageText } from '../../../base/time/age-text.ts'
 
 function paramKind(policy: JsonObject): string {
   const kind = at(policy, 'spec.paramKind')
@@ -71,7 +72,7 @@ function requestStatus(request: JsonObject): string {
 
 function requestedDuration(request: JsonObject): string {
   const seconds = at(request, 'spec.expirationSeconds')
-  return isNumber(seconds) ? durationText(seconds * 1000) : '<none>'
+  return isNumber(seconds) ? ageText(seconds * 1000) : '<none>'
 }
 
 function queuing(name: string): (level: JsonObject) => JsonValue {

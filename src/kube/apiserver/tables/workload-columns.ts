@@ -6,7 +6,6 @@ import {
   age,
   at,
   ageOf,
-  durationText,
   type TimeDependentCell,
   isTrue,
   labels,
@@ -17,6 +16,7 @@ import {
 } from './cells.ts'
 import { AGE, column, NAME, integerColumn, type PrinterColumnsByKind } from './columns.ts'
 import { containers } from './core-columns.ts'
+import { ageText } from '../../../base/time/age-text.ts'
 
 function selector(path: string): (object: JsonObject) => string {
   return (object) => selectorText(at(object, path)) || '<none>'
@@ -58,7 +58,7 @@ function jobDuration(job: JsonObject): string | TimeDependentCell {
   const started = textOf(at(job, 'status.startTime'))
   if (started === '') return ''
   const ended = textOf(at(job, 'status.completionTime'))
-  return ended === '' ? ageOf(started) : durationText(Date.parse(ended) - Date.parse(started))
+  return ended === '' ? ageOf(started) : ageText(Date.parse(ended) - Date.parse(started))
 }
 
 function suspended(job: JsonObject): string {

@@ -16,8 +16,7 @@ export async function checkChoices({
     controllers.every((entry) => entry === '*') &&
     addons.every((entry) => entry === '*' || entry === 'none')
   if (isUsual) return
-  const { selectAddons, selectControllers } =
-    await import('../controller-selection.ts')
+  const { selectAddons, selectControllers } = await import('../controller-selection.ts')
   check('--controllers: ', () => selectControllers(controllers))
   check('--addons: ', () => selectAddons(addons))
 }

@@ -1,5 +1,4 @@
 import { stderrLog } from '../../../os/index.ts'
-import { nodeNames } from '../../../machines/layout/node-names.ts'
 import { checkChoices } from './check-settings.ts'
 import {
   kubeLog,
@@ -7,6 +6,7 @@ import {
   openKubeconfig,
   type ClusterSelectionFlags,
 } from './remote-deps.ts'
+import { nodeNames } from './node-names.ts'
 
 // The parts of the cluster as clients of any Kubernetes. Each runs until SIGINT or SIGTERM, and
 // imports only its own code.

@@ -10,17 +10,24 @@ import { localChannel, type RpcServiceTable } from '../../../rpc/index.ts'
 import { untilApiIsUsed } from './api-in-use.ts'
 import { checkRangesAndFiles } from './check-settings.ts'
 import { CONTROL_PLANE_COMMAND, type ControlPlaneSetup } from './messages.ts'
-import { CONTROL_PLANE_SETTINGS } from '../../settings/control-plane.ts'
+import { CONTROL_PLANE_SETTINGS, type ControlPlaneSettings } from '../../settings/control-plane.ts'
 import { changed, type GivenSettingTexts } from '../../../base/settings/setting.ts'
-import { close, type SupervisedComponent, type LiveSettingValue } from '../../../os/supervisor/index.ts'
+import {
+  close,
+  type SupervisedComponent,
+  type LiveSettingValue,
+} from '../../../os/supervisor/index.ts'
 import { superviseChild } from '../child/member-child.ts'
 import type { CheckedMemberSettings } from '../../../store/process/check-settings.ts'
 import { watchPeers, type SilentPeerMonitorHost } from './silent-peers.ts'
+import type { MemberSettings } from '../../../store/settings/member-settings.ts'
 
 /** Delays loading on the other members, so that it does not slow the first client's request. */
 const LOAD_DELAY_MS = 3000
 /** The member keeps the API's ports and address, so clients would wait for a frozen child. */
 const CHILD = { title: 'the control plane', command: CONTROL_PLANE_COMMAND, endsIfFrozen: true }
+
+type HostSettings = CheckedMemberSettings<MemberSettings & ControlPlaneSettings>
 
 /** What the control plane needs of its member. */
 export interface ControlPlaneHostMember extends Pick<
@@ -39,7 +46,7 @@ export interface ControlPlaneHostMember extends Pick<
  * With manifests to apply, it starts at once. New settings restart it, while connections wait.
  */
 export function ownControlPlane(
-  settings: LiveSettingValue<CheckedMemberSettings>,
+  settings: Pick<LiveSettingValue<HostSettings>, 'value' | 'follow'>,
   member: ControlPlaneHostMember,
   log: Log,
 ): SupervisedComponent<{ close(): Promise<void> }> {
@@ -47,7 +54,7 @@ export function ownControlPlane(
 }
 
 async function serve(
-  settings: LiveSettingValue<CheckedMemberSettings>,
+  settings: Pick<LiveSettingValue<HostSettings>, 'value' | 'follow'>,
   {
     id,
     keysDir,
@@ -92,7 +99,7 @@ async function serve(
   const onCrash = (): void => {
     if (peers().length > 0) report(id).catch(() => undefined)
   }
-  const run = (now: CheckedMemberSettings, until: AbortSignal): Promise<void> => {
+  const run = (now: HostSettings, until: AbortSignal): Promise<void> => {
     const given = { ...givenIn(now), 'object-keys-dir': [keysDir] }
     const setup: ControlPlaneSetup = {
       given,
@@ -120,6 +127,6 @@ async function serve(
   }
 }
 
-function givenIn({ flags }: CheckedMemberSettings): GivenSettingTexts {
+function givenIn({ flags }: HostSettings): GivenSettingTexts {
   return changed(CONTROL_PLANE_SETTINGS, flags.given)
 }

@@ -2,10 +2,7 @@ import { once } from 'node:events'
 import { UsageError } from '../../../base/index.ts'
 import { connect, type Client } from '../../../client/index.ts'
 import { maintainAdminKubeconfig } from '../admin-kubeconfig.ts'
-import {
-  startControlPlane,
-  type ControlPlaneOptions,
-} from '../control-plane.ts'
+import { startControlPlane, type ControlPlaneOptions } from '../control-plane.ts'
 import { ApiListener } from '../listener.ts'
 import { realClock } from '../../../os/index.ts'
 import { http2Engine } from '../../../rpc/http2/index.ts'

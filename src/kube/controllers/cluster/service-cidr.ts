@@ -1,4 +1,9 @@
-import { boundsOf, parseAddress, parseNetwork, type ParsedIpAddress } from '../../../base/net/addresses.ts'
+import {
+  boundsOf,
+  parseAddress,
+  parseNetwork,
+  type ParsedIpAddress,
+} from '../../../base/net/addresses.ts'
 import { IPAddress, ServiceCIDR } from '../../api/generated/networking.ts'
 import { withCondition } from '../../api/objects/conditions.ts'
 import { isDeleting } from '../../api/objects/resource.ts'

@@ -1,10 +1,7 @@
 // Images that no registry is known to have, by the lists in the status of Nodes. Pure.
 import { listText } from '../../../base/index.ts'
 import type { Node, Pod } from '../../api/generated/core.ts'
-import {
-  formatImageReference,
-  parseImageReference,
-} from '../../api/objects/image-reference.ts'
+import { formatImageReference, parseImageReference } from '../../api/objects/image-reference.ts'
 
 /** A node lists only this many of its images, so a full list proves no absence. */
 const LISTED_MAX = 50

@@ -9,7 +9,7 @@
 export { ApiHistorySource } from './api-past.ts'
 export { clusterTime, dataLines, planData, rewindData } from './data.ts'
 export { objectsLeftBehind } from './definitions.ts'
-export { fieldLines } from '../../../base/diff/field-diff.ts'
+export { fieldLines } from './field-lines.ts'
 export { historyOf, writesTo, type ObjectHistoryEntry } from './history.ts'
 export { RewindError } from './moment.ts'
 export { writesIn } from './namespace-history.ts'

@@ -2,9 +2,9 @@
 import { printable } from '../../../base/index.ts'
 import { tellingFields, type FieldChange } from '../../api/history/index.ts'
 import { timeText } from '../../api/times.ts'
-import { fieldLines } from '../../../base/diff/field-diff.ts'
 import type { ObjectHistoryEntry } from './history.ts'
 import type { RewindObjectChange, RewindReport } from './report.ts'
+import { fieldLines } from './field-lines.ts'
 
 const SIGNS = { create: '+', update: '~', delete: '-' }
 const TYPES = { created: 'created', deleted: 'deleted', oldest: 'the oldest version that is kept' }

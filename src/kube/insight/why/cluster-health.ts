@@ -2,18 +2,17 @@
 import { errorText } from '../../../base/index.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import { judgeCluster } from '../../health/cluster.ts'
-import {
-  identityOf,
-  isFault,
-  leftToStatus,
-  NOT_CHECKED,
-  notChecked,
-  type HealthFinding,
-} from '../../health/finding.ts'
+import { isFault, leftToStatus } from '../../health/finding.ts'
 import type { HealthCheckTime } from '../../health/nodes.ts'
 import { readCluster } from '../../health/read.ts'
 import { worstFirst } from './finding.ts'
 import { headlineOf, surveyFinding, type WhyReport, type WhyScanFinding } from './report.ts'
+import {
+  NOT_CHECKED,
+  type HealthFinding,
+  identityOf,
+  notChecked,
+} from '../../../base/health/finding.ts'
 
 const WITHOUT_STATUS = [
   leftToStatus("the store's members, API servers, clocks, backups and certificates"),

@@ -6,7 +6,6 @@ import { controllerOf } from '../../api/objects/owners.ts'
 import { isActive, isReady, isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { isOfKubernetes } from '../../api/references/index.ts'
-import type { HealthFinding } from '../../health/finding.ts'
 import { manifestsFinding } from '../../health/manifests.ts'
 import { statusFinding } from './any-kind/conditions.ts'
 import { customDnsFinding, ignoredSettingsFinding } from './any-kind/ignored-settings.ts'
@@ -42,6 +41,7 @@ import { podFinding } from './objects/pod.ts'
 import { socketFinding } from './shape/k3s.ts'
 import { withPast } from './shape/past.ts'
 import { podSuspicion, specSuspicion } from './shape/suspicions.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** Their conditions only repeat, late, what their own checks find in the pods. */
 const JUDGED_BY_PODS = /^(apps|batch)\/v1 |^v1 (Pod|ReplicationController)$/

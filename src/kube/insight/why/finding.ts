@@ -1,9 +1,9 @@
 import type { Container, Pod } from '../../api/generated/core.ts'
 import type { KubeObject, ObjectName, Resource } from '../../api/objects/resource.ts'
 import type { FindingCode } from '../../health/codes.ts'
-import type { HealthFinding, HealthFindingSubject } from '../../health/finding.ts'
 import type { SuggestedShellCommand } from './commands.ts'
 import type { WhyFixCommand } from './fixes/kinds.ts'
+import type { HealthFinding, HealthFindingSubject } from '../../../base/health/finding.ts'
 
 /** An object whose change may have brought a symptom about. It may not exist any more. */
 export interface SuspectObject extends ObjectName {

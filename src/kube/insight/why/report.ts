@@ -3,12 +3,12 @@ import { tellingFields, type FieldChange } from '../../api/history/index.ts'
 import { entryOf } from '../../api/json.ts'
 import type { ObjectName } from '../../api/objects/resource.ts'
 import { FINDING_CODES } from '../../health/codes.ts'
-import type { HealthFinding } from '../../health/finding.ts'
 import type { SuspectedUserWrite } from './change.ts'
 import { commandText, isComplete } from './commands.ts'
 import { REFERENCES_CHECK, someOf, WARNINGS_CHECK, type TracedFinding } from './finding.ts'
 import type { WhyFixKind } from './fixes/kinds.ts'
 import { ifPrintable, withoutPasswords } from './passwords.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** The answer of `keelson why`, as plain JSON. Its texts are not yet safe for a terminal. */
 export interface WhyReport {

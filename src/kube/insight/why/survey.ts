@@ -10,7 +10,6 @@ import {
 import { groupResource } from '../../client/discovery.ts'
 import { inTurns } from '../../client/in-turns.ts'
 import { hasStatus } from '../../client/kube-client.ts'
-import { NOT_CHECKED, notChecked } from '../../health/finding.ts'
 import { findingsOf } from './diagnose.ts'
 import type { DiagnosisClusterView } from './evidence.ts'
 import {
@@ -32,6 +31,7 @@ import {
   type WhyReport,
   type WhyScanFinding,
 } from './report.ts'
+import { NOT_CHECKED, notChecked } from '../../../base/health/finding.ts'
 
 /** Kinds of many objects that no check reads. */
 const UNUSED = /^(events\.events|endpoints\.$|leases\.coord|controllerrevisions\.|ipaddresses\.net)/

@@ -1,4 +1,9 @@
-import { ADDRESS_BITS, addressText, familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
+import {
+  ADDRESS_BITS,
+  addressText,
+  familyOf,
+  type IpAddressFamily,
+} from '../../../base/net/addresses.ts'
 import { isOfHeldAddress } from '../host/lan-address.ts'
 import { hasAddress, runBatch, type IprouteLink } from '../iproute.ts'
 import { parseSubnet, type Subnet } from '../subnets.ts'

@@ -1,5 +1,10 @@
 import { isIPv4 } from 'node:net'
-import { addressText, familyOf, parseAddress, type IpAddressFamily } from '../../../base/net/addresses.ts'
+import {
+  addressText,
+  familyOf,
+  parseAddress,
+  type IpAddressFamily,
+} from '../../../base/net/addresses.ts'
 import type { Service, ServicePort } from '../../api/generated/core.ts'
 import type { Endpoint, EndpointSlice } from '../../api/generated/discovery.ts'
 import { isAtNodes, LOOPBACK_BALANCER_PREFIX, portName } from '../../api/objects/cloud.ts'

@@ -9,7 +9,11 @@ import { readRecord, type UpClusterFile } from '../../../store/process/local-clu
 import { CONTROL_SOCKET } from './control-socket.ts'
 import { isDataLocked } from './data-lock.ts'
 import { ask, JsonSocketError, tell } from '../../../rpc/json-socket/index.ts'
-import { findMembers, memberState, type UpMemberWithProcessState } from '../../../store/process/local-cluster/member-pid.ts'
+import {
+  findMembers,
+  memberState,
+  type UpMemberWithProcessState,
+} from '../../../store/process/local-cluster/member-pid.ts'
 import { removeNodeFiles } from '../nodes/node-files.ts'
 import {
   LIKE_FILE,

@@ -17,7 +17,11 @@ import {
 import { skipDuplicateCheck } from './init-script.ts'
 import { recordCgroups, removeLeftovers } from './leftovers.ts'
 import { LanMachine, type LanMachineEnvironment, type LanMachineSpec } from './machine.ts'
-import { openNamespaces, runIp, type IsolationNamespaces } from '../../../os/isolation/namespaces.ts'
+import {
+  openNamespaces,
+  runIp,
+  type IsolationNamespaces,
+} from '../../../os/isolation/namespaces.ts'
 import { connectOutside, resolvConfText } from './outside.ts'
 import { serveEgress, splice } from './relay.ts'
 import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'

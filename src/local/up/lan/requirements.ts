@@ -1,5 +1,5 @@
-import { findingText } from '../../../kube/health/finding.ts'
 import { checkForRealNodes } from '../../../machines/doctor/host-checks/up-checks.ts'
+import { findingText } from '../../../base/health/finding.ts'
 
 /** Why this host cannot run machines, and what changes that; undefined if it can. */
 export async function findObstacle(): Promise<string | undefined> {

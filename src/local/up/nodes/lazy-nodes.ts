@@ -8,7 +8,11 @@ import { realClock } from '../../../os/index.ts'
 import { sniff } from '../../../rpc/index.ts'
 import { untilApiIsUsed } from '../../../kube/control-plane/process/api-in-use.ts'
 import type { TcpGateway } from '../../../store/gateway/tcp-gateway.ts'
-import { MACHINES_DIR, NODE_COUNT_FILE, type UpNodeView } from '../../../machines/layout/node-names.ts'
+import {
+  MACHINES_DIR,
+  NODE_COUNT_FILE,
+  type UpNodeView,
+} from '../../../machines/layout/node-names.ts'
 import type { UpContainerNodes, UpContainerNodesOptions } from './real-nodes.ts'
 import type { UpNodesOptions } from './up-nodes.ts'
 

@@ -3,10 +3,10 @@ import { textOrEmpty } from '../../../os/index.ts'
 import {
   MACHINES_DIR,
   NODE_COUNT_FILE,
-  nodeNames,
   REAL_NODE_PREFIX,
   SIMULATED_NODE_PREFIX,
 } from '../../../machines/layout/node-names.ts'
+import { nodeNames } from '../../../kube/control-plane/process/node-names.ts'
 
 /** Each real node costs about 120 MiB before it runs a pod. */
 const REAL_NODES_MAX = 16

@@ -8,7 +8,11 @@ import { Node, Service } from '../../../kube/api/generated/core.ts'
 import type { KubeComponentDeps } from '../../../kube/client/cache/informers.ts'
 import { parseClusterCidrs } from '../../../kube/network/subnets.ts'
 import { certifyNode } from '../../../machines/certificates/node-certificates.ts'
-import { familiesOf, primaryFamily, type ClusterCidrRanges } from '../../../machines/layout/ranges.ts'
+import {
+  familiesOf,
+  primaryFamily,
+  type ClusterCidrRanges,
+} from '../../../machines/layout/ranges.ts'
 import { GATEWAY_IP, GATEWAYS, LAN_CIDRS, machineIp } from '../lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../lan/containerd-config.ts'
 import { NamespaceLan } from '../lan/lan.ts'

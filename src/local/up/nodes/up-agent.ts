@@ -3,7 +3,12 @@ import { UsageError } from '../../../base/index.ts'
 import { LOCAL_DRIVER, POOL_DIR } from '../../../kube/addons/local-volumes/names.ts'
 import { failoverDeps } from '../../../machines/agent/api-servers.ts'
 import { checkedFlags } from '../../../machines/agent/checked-flags.ts'
-import { defaultAddress, defaultName, givenKeys, prepareMachine } from '../../../machines/agent/host.ts'
+import {
+  defaultAddress,
+  defaultName,
+  givenKeys,
+  prepareMachine,
+} from '../../../machines/agent/host.ts'
 import { runNode } from '../../../machines/agent/run-agent.ts'
 import { NodeCertificates } from '../../../machines/certificates/node-certificates.ts'
 import type { MachineRecord } from '../../../machines/layout/machine.ts'

@@ -3,14 +3,21 @@ import { join, resolve } from 'node:path'
 import { isS3Url, keysName, openPlace } from '../../../store/backup/archive/index.ts'
 import { errorText } from '../../../base/index.ts'
 import { checkAccess, planBackups } from '../../../store/backup/jobs/backup-plan.ts'
-import type { BackupContentsSummary } from '../../../store/backup/jobs/jobs.ts'
-import { NEW_KEYS, openBackup, restoreLocation } from '../../../machines/restores/cluster/open-backup.ts'
-import { LocalCluster, type ProcessClusterOptions } from '../../../store/process/local-cluster/index.ts'
+import {
+  NEW_KEYS,
+  openBackup,
+  restoreLocation,
+} from '../../../machines/restores/cluster/open-backup.ts'
+import {
+  LocalCluster,
+  type ProcessClusterOptions,
+} from '../../../store/process/local-cluster/index.ts'
 import { BACKUP_SETTINGS } from '../../../store/settings/backups.ts'
 import { changed } from '../../../base/settings/setting.ts'
 import type { UpSettings } from '../settings.ts'
 import { REGISTRY_DIR } from '../../../machines/layout/node-names.ts'
 import { KEYS_DIR, UpRestoreStagingDir } from './restore-folder.ts'
+import type { BackupContentsSummary } from '../../../machines/backups/jobs.ts'
 
 /** What `--restore` means for the start of `keelson up`. */
 export interface UpRestoreOutcome {

@@ -6,7 +6,7 @@ import { listSaved, newestComplete } from '../../../kube/addons/local-volumes/ba
 import { restic } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import { realClock } from '../../../os/index.ts'
 import { folderIn, folderOf, placeOf, REPOSITORY_FOLDER } from './repository-files.ts'
-import { checkFile, listBulk, listVital, partsOf } from './files.ts'
+import { checkFile, listPacks, listVital, partsOf } from './files.ts'
 import { changeLedger, readLedger } from '../../../store/backup/verify/ledger-file.ts'
 import { troubleOf, type VolumeTestRestoreRecord } from '../../../store/backup/verify/ledger.ts'
 import { inScratch } from '../../../store/backup/verify/scratch.ts'
@@ -24,13 +24,12 @@ export async function repairIfNeeded(
   const place = placeOf(repository, signal)
   if (!(await readLedger(place)).needsRepair) return false
   tell('the repository is damaged, so all its files are checked before this backup')
-  const source = { place, repository, signal }
   try {
     // A check within a budget may have seen only a part of the damage.
-    for (const list of [listVital, listBulk]) {
-      const files = (await list(source)).filter((file) => partsOf(file) !== undefined)
+    for (const list of [listVital, listPacks]) {
+      const files = await list(bench)
       const damaged: string[] = []
-      for (const file of files) if ((await checkFile(source, file)).damage) damaged.push(file)
+      for (const file of files) if ((await checkFile(bench, file)).damage) damaged.push(file)
       for (const file of damaged) await setAside(bench, file, tell)
       if (list === listVital || damaged.length > 0) await rebuildIndex(repository, signal)
     }

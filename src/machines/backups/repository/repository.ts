@@ -7,7 +7,11 @@ import {
   readCredentials,
   readPassword,
 } from '../../../store/backup/archive/index.ts'
-import { readAll, s3Address, type BackupLocationConfig } from '../../../store/backup/archive/index.ts'
+import {
+  readAll,
+  s3Address,
+  type BackupLocationConfig,
+} from '../../../store/backup/archive/index.ts'
 import { isTextPassword, parseRecord, passwordText } from '../../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import {
@@ -16,8 +20,9 @@ import {
   restic,
   WrongPassword,
 } from '../../../kube/addons/local-volumes/backups/restic.ts'
-import { checkPassword, wrongPasswordText } from './password-check.ts'
-import { folderIn, REPOSITORY_FOLDER } from './repository-files.ts'
+import { checkRepositoryPassword } from './password-check.ts'
+import { folderIn, REPOSITORY_FOLDER, placeOf } from './repository-files.ts'
+import { wrongPasswordText } from '../../../store/backup/password/password-check.ts'
 
 /** Those of the archive of the keys, so the user's password is as costly to guess from either. */
 const ITERATIONS = 600_000
@@ -83,8 +88,9 @@ export async function prepareRepository(
     }
     if (!isTextPassword(repository.password)) throw new Error(NEEDS_TEXT, { cause: error })
     // The password file may have changed since the keys of this backup were saved.
-    const verdict = await checkPassword(repository, signal).catch(() => undefined)
-    if (verdict === 'wrong') throw new Error(wrongPasswordText(repository), { cause: error })
+    const verdict = await checkRepositoryPassword(repository, signal).catch(() => undefined)
+    if (verdict === 'wrong')
+      throw new Error(wrongPasswordText(placeOf(repository)), { cause: error })
     // Where it cannot create one, the first error is the one that tells why.
     await restic(repository, ['init'], { signal }).catch(() => Promise.reject(error))
   }

@@ -11,7 +11,11 @@ import {
   stateOfSaved,
   type RestorableVolumeBackup,
 } from '../../../kube/api/objects/volume-backup.ts'
-import { troubleOf, trustedAmong, type BackupVerificationLedger } from '../../../store/backup/verify/ledger.ts'
+import {
+  troubleOf,
+  trustedAmong,
+  type BackupVerificationLedger,
+} from '../../../store/backup/verify/ledger.ts'
 
 /** What decides which snapshots stay. */
 export interface ResticRetentionInput {

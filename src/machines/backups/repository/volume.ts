@@ -9,15 +9,10 @@ import {
 import { checkRestored, SumsError } from '../../../kube/addons/local-volumes/backups/sums.ts'
 import { restoreSparsely } from '../../../kube/addons/local-volumes/restores/restic-restore.ts'
 import { inScratch } from '../../../store/backup/verify/scratch.ts'
+import type { TestRestoreOutcome } from '../../../store/backup/verify/round-state.ts'
 
 /** restic has a line for each file that it could not restore. */
 const LINES_MAX = 2
-
-/** What became of a proof. `unproven` says nothing against the backup. */
-export interface TestRestoreOutcome {
-  readonly outcome: 'proven' | 'damaged' | 'unproven'
-  readonly message: string
-}
 
 /** Where a proof reads and writes. */
 export interface TestRestoreContext {

@@ -6,27 +6,33 @@ import {
   ownerText,
   owns,
   predatesWrites,
+  type BackupStorage,
 } from '../../../store/backup/archive/index.ts'
 import { hasChain } from '../../../store/backup/changes/index.ts'
 import { durationText, errorText } from '../../../base/index.ts'
 import { ifExists, realClock } from '../../../os/index.ts'
 import { askOwner } from '../../../store/backup/history/ask-owner.ts'
 import { connectorOf, findRunningStore, type StoreConnector } from '../over-client.ts'
-import type { BackupLocationAccess } from '../repository/files.ts'
-import { placeProofOf, publishPlaceProof } from './publish.ts'
-import { verifyPlace, type VerifyRoundReport } from '../../../store/backup/verify/round.ts'
+import { publishPlaceProof } from './publish.ts'
 import { defaultScratch } from '../../../store/backup/verify/scratch.ts'
 import { markVolumes } from '../volumes/marks.ts'
 import { repositoryAt } from '../repository/repository.ts'
 import { chooseTarget, type BackupCommandOptions, type BackupProgressReporter } from '../backup.ts'
 import { adminClient, storeAccess, withStore } from '../../find-cluster/clients.ts'
 import type { LocalKeelsonInstallation } from '../../find-cluster/own-cluster.ts'
+import { placeProofOf } from '../../../store/backup/verify/status.ts'
+import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
+import { verifyPlace, type PlaceReport } from './verify-place.ts'
+
+/** A place, and its repository if it has one. */
+interface BackupLocationAccess {
+  readonly place: BackupStorage
+  readonly repository: ResticRepositoryAccess | undefined
+  readonly signal: AbortSignal
+}
 
 /** The JSON of `keelson backup verify`. */
-export interface BackupVerificationResult extends Pick<
-  VerifyRoundReport,
-  'checks' | 'damage' | 'files'
-> {
+export interface BackupVerificationResult extends Pick<PlaceReport, 'checks' | 'damage' | 'files'> {
   readonly ok: boolean
   readonly place: string
 }
@@ -78,7 +84,7 @@ export async function verifyBackups(
 }
 
 /** An intact backup may still be too old to protect the present data. */
-function ageLines({ checks }: VerifyRoundReport): readonly string[] {
+function ageLines({ checks }: PlaceReport): readonly string[] {
   const origin = originOf(checks.find(({ subject }) => subject === 'store')?.backup ?? '')
   if (origin === undefined) return []
   const age = durationText(Math.max(0, realClock.wallTime() - origin.time))
@@ -95,7 +101,7 @@ async function tellCluster(
   cluster: LocalKeelsonInstallation,
   url: string,
   { place, repository, signal }: BackupLocationAccess,
-  report: VerifyRoundReport,
+  report: PlaceReport,
 ): Promise<void> {
   const access = await storeAccess(cluster)
   await withStore(access, async (store) => {

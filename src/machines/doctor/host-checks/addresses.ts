@@ -5,7 +5,8 @@ import {
   type HostSubnetInUse,
   type ClusterCidrRanges,
 } from '../../layout/ranges.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 const { ok, warning, failure } = verdictsOf('addresses')
 

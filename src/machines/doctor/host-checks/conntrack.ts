@@ -2,8 +2,9 @@
 // a machine with little memory it holds a few thousand, and then the kernel drops new connections.
 import { statSync } from 'node:fs'
 import { cpus } from 'node:os'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { textOrEmpty } from '../../../os/index.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** The folder of the table's settings. */
 export const NETFILTER_DIR = '/proc/sys/net/netfilter'

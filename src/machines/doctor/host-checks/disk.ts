@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs'
 import { open, statfs, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 const SYNCS = 9
 /** etcd's advice for the sync of its log. */

@@ -4,7 +4,9 @@
 import { errorText } from '../../../base/index.ts'
 import { BRIDGE } from '../../../kube/network/pod-network/node-config.ts'
 import { findProgram, runProgram } from '../../../os/index.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
+import { notChecked } from '../../../base/health/finding.ts'
 
 /** The rules of other programs. */
 export interface FirewallFacts {

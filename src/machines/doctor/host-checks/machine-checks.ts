@@ -5,7 +5,6 @@ import { likenessOf } from '../../../kube/control-plane/like-k3s/index.ts'
 import type { NodeSettings } from '../../../kube/settings/node.ts'
 import { gatherConntrack, judgeConntrack } from './conntrack.ts'
 import { gatherDisk, judgeDisk } from './disk.ts'
-import { findingText, type HealthFinding } from '../../../kube/health/finding.ts'
 import {
   gatherFirewall,
   judgeFirewall,
@@ -18,6 +17,8 @@ import { gatherPrograms, judgePrograms, judgeRestic, type HostProgramNeeds } fro
 import * as system from './system.ts'
 import { gatherBusTrial, gatherTrials, judgeTrials } from './trials.ts'
 import { TUNNELS } from '../../../kube/network/pod-network/backends.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
+import { findingText } from '../../../base/health/finding.ts'
 
 /** The state of the clock is not worth a longer wait. */
 const PATIENCE_MS = 5000

@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { errorText } from '../../../base/index.ts'
 import { hasCode } from '../../../os/index.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** Whether a TCP port of the machine's address is free. */
 export interface PortFact {

@@ -1,6 +1,7 @@
 import { findCniPlugins } from '../../../kube/network/pod-network/plugins.ts'
 import { findProgram } from '../../../os/index.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 const INSTALL = {
   apt: 'sudo apt-get install',

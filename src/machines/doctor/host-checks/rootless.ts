@@ -1,6 +1,7 @@
 import { accessSync, constants } from 'node:fs'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { isRoot, openNamespaces } from '../../../os/isolation/namespaces.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 const TUN = '/dev/net/tun'
 

@@ -3,7 +3,8 @@ import { join, resolve } from 'node:path'
 import { errorText, sleep } from '../../../base/index.ts'
 import { CriClient, hasStatus } from '../../../kube/node/cri/client.ts'
 import { findProgram, realClock } from '../../../os/index.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 const TIMEOUT_MS = 10_000
 const RETRY_MS = 100

@@ -10,8 +10,9 @@ import { parseClusterCidrs, type Subnet } from '../../../kube/network/subnets.ts
 import { systemdOwnsCgroups } from '../../../kube/node/cri/systemd-driver.ts'
 import { findProgram, runProgram } from '../../../os/index.ts'
 import { isRoot } from '../../../os/isolation/namespaces.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import type { HostProgramName } from './programs.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** The kernel may have to load modules first, on a slow board. */
 const PATIENCE_MS = 60_000

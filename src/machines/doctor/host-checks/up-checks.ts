@@ -1,7 +1,8 @@
 import { isRoot } from '../../../os/isolation/namespaces.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { gatherNamespaces, judgeNamespaces } from './namespaces.ts'
 import { gatherPrograms, judgePrograms } from './programs.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** The finding on any other system than Linux. */
 export const NOT_LINUX: HealthFinding = verdictsOf('kernel').failure(

@@ -6,11 +6,13 @@ import { isActive, isReady } from '../../../kube/api/objects/pods.ts'
 import type { ApiServerConnectionConfig } from '../../../kube/client/access.ts'
 import { realClock } from '../../../os/index.ts'
 import { commandClient } from '../../layout/discovery.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { execIn, readLog } from './pod-calls.ts'
 import { PROOF_IMAGE } from './request.ts'
 import { NODE_IS_DOWN, SelfTestNamespace, VOLUME_DIR, type SelfTestPod } from './stage.ts'
 import { isTrue } from '../../../kube/api/objects/conditions.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
+import { notChecked } from '../../../base/health/finding.ts'
 
 /** A first pod may be slow on a board. A first path through a NAT takes about 15 s. */
 const PATIENCE_MS = { start: 300_000, check: 90_000 }

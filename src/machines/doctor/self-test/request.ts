@@ -4,7 +4,7 @@ import { sleep, unlessThrown } from '../../../base/index.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
-import { NOT_CHECKED, notChecked, type HealthFinding } from '../../../kube/health/finding.ts'
+import { NOT_CHECKED, type HealthFinding, notChecked } from '../../../base/health/finding.ts'
 
 /** The annotation of a Node that names the image which it has for these pods. */
 export const PROOF_IMAGE = 'keelson.io/pause-image'

@@ -4,10 +4,9 @@ import { constants, lchown, link, lstat, lutimes, mkdir, mkdtemp, open } from 'n
 import { chmod, readdir, rename, symlink, type FileHandle } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { UsageError } from '../../../base/index.ts'
-import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
 import { shownPath, stepsOf } from '../../../kube/addons/local-volumes/restores/confined-files.ts'
 import type { RestorePointFileEntry } from '../../../kube/addons/local-volumes/restores/requests.ts'
-import { ifExists, runProgram } from '../../../os/index.ts'
+import { ifExists, runProgram, removeFolders } from '../../../os/index.ts'
 
 /** The files of a point. Paths have one character a byte. */
 export interface RestorePointFileReader {

@@ -1,7 +1,16 @@
 // What the commands for points and restores work with, from their flags.
 import { randomUUID } from 'node:crypto'
-import { familiesAmong, listBackups, openPlace, originOf } from '../../../store/backup/archive/index.ts'
-import { owns, strangersTo, type BackupLocationConfig } from '../../../store/backup/archive/index.ts'
+import {
+  familiesAmong,
+  listBackups,
+  openPlace,
+  originOf,
+} from '../../../store/backup/archive/index.ts'
+import {
+  owns,
+  strangersTo,
+  type BackupLocationConfig,
+} from '../../../store/backup/archive/index.ts'
 import { errorText, printable, UsageError } from '../../../base/index.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import type { ResticVolumeSnapshot } from '../../../kube/addons/local-volumes/backups/restic.ts'

@@ -6,7 +6,7 @@ import { RANGES } from '../../layout/published.ts'
 import type { ClusterCidrRanges } from '../../layout/ranges.ts'
 import { OWN_LABEL, REAL_NODE_PREFIX, SIMULATED_NODE_PREFIX } from '../../layout/node-names.ts'
 import type { ClusterSettings } from '../../settings/cluster-values.ts'
-import type { BackupContentsSummary } from '../../../store/backup/jobs/jobs.ts'
+import type { BackupContentsSummary } from '../../backups/jobs.ts'
 
 const OBJECTS = '/registry/'
 const NODES = `${OBJECTS}minions/`

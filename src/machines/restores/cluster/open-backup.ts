@@ -13,12 +13,18 @@ import {
   type BackupLocationConfig,
   type BackupStorage,
 } from '../../../store/backup/archive/index.ts'
-import { snapshotBefore, stageSnapshot, type BackupPoint } from '../../../store/backup/changes/index.ts'
+import {
+  snapshotBefore,
+  stageSnapshot,
+  type BackupPoint,
+} from '../../../store/backup/changes/index.ts'
 import { errorText, UsageError } from '../../../base/index.ts'
 import type { BackupSettings } from '../../../store/settings/backups.ts'
 import { locationOf } from '../../../store/backup/jobs/backup-plan.ts'
-import { BUMP_REVISIONS, bumpPast, type BackupContentsSummary } from '../../../store/backup/jobs/jobs.ts'
+import { BUMP_REVISIONS, bumpPast } from '../../../store/backup/jobs/jobs.ts'
 import { runJob } from '../../../store/backup/jobs/run-job.ts'
+import type { BackupContentsSummary } from '../../backups/jobs.ts'
+import { runClusterJob } from '../../backups/jobs.ts'
 
 /** What a user is told if a backup has objects, and there are no keys for them. */
 export const NEW_KEYS =
@@ -93,7 +99,7 @@ export async function openBackup(order: OpenBackupOptions): Promise<StagedBackup
   const archive = order.readsKeys && (await readKeysBeside(place, name))
   const keys = archive && (await keysOf(place, name, archive, passwordFile))
   tell(`restoring ${place.locate(name)}`)
-  const contents = await runJob('inspect', { file }, signal)
+  const contents = await runClusterJob('inspect', { file }, signal)
   const hasEncryptionFile = keys ? await hasKeyFile(keys, ENCRYPTION_FILE) : false
   const hasEncryption = order.hasEncryption === 'ifSaved' ? hasEncryptionFile : order.hasEncryption
   // Without the keys, the cluster would store its new Secrets in plain text.

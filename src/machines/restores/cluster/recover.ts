@@ -1,7 +1,11 @@
 // What `keelson recover` does besides, if its directory is that of a machine.
 import { hostOfUrl } from '../../../base/index.ts'
 import { reach } from '../../status/joined.ts'
-import { continueAlone, ownerOf, type RecoveryCandidateDir } from '../../../store/process/recover.ts'
+import {
+  continueAlone,
+  ownerOf,
+  type RecoveryCandidateDir,
+} from '../../../store/process/recover.ts'
 import { readMemberRecord, writeMemberRecord } from '../../layout/machine-dir.ts'
 import { PORTS } from '../../layout/machine.ts'
 import { cloneCause } from '../../clones/stand-back.ts'

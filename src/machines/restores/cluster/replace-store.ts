@@ -9,24 +9,20 @@ import { ifExists, makeFolder, realClock, syncFolder, textOrEmpty } from '../../
 import { anchorsIn } from '../../../rpc/index.ts'
 import { knownApiServers } from '../../agent/api-servers.ts'
 import { assertRoot } from '../../agent/host.ts'
-import { BUMP_REVISIONS, type BackupContentsSummary } from '../../../store/backup/jobs/jobs.ts'
+import { BUMP_REVISIONS } from '../../../store/backup/jobs/jobs.ts'
 import { openBackup, restoreLocation } from './open-backup.ts'
 import { look, type RecoveryCandidateDir } from '../../../store/process/recover.ts'
 import type { BackupSettings } from '../../../store/settings/backups.ts'
 import { cloneCause } from '../../clones/stand-back.ts'
 import { isRefused } from '../../init-and-join/enrol.ts'
-import {
-  FILES,
-  lockMachine,
-  readMemberRecord,
-  readNodeRecord,
-} from '../../layout/machine-dir.ts'
+import { FILES, lockMachine, readMemberRecord, readNodeRecord } from '../../layout/machine-dir.ts'
 import { readCa, readPair, writeMemberRecord } from '../../layout/machine-dir.ts'
 import { refuseVoteOnly, urlOf, type MachineMemberRecord } from '../../layout/machine.ts'
 import { memberBackupSettings } from '../../process/member-flags.ts'
 import { addLearner, membersAt } from '../../process/membership.ts'
 import { findRunning, otherMembers, type OtherStoreMemberHost } from './recover.ts'
 import { adoptKeys, serviceVariablesIfInstalled } from '../../layout/service-environment.ts'
+import type { BackupContentsSummary } from '../../backups/jobs.ts'
 
 const STOP_ADVICE = 'stop Keelson there first: systemctl disable --now keelson'
 

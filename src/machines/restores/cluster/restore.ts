@@ -4,7 +4,6 @@ import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { UsageError } from '../../../base/index.ts'
 import { makeFolder } from '../../../os/index.ts'
-import type { BackupContentsSummary } from '../../../store/backup/jobs/jobs.ts'
 import {
   ENCRYPTION_FILE,
   NEW_KEYS,
@@ -19,6 +18,7 @@ import { FILES, writeUnfinishedRestore } from '../../layout/machine-dir.ts'
 import { urlOf, type MachineRecord } from '../../layout/machine.ts'
 import { givenRanges } from '../../layout/ranges.ts'
 import { likenessOf } from '../../../kube/control-plane/like-k3s/index.ts'
+import type { BackupContentsSummary } from '../../backups/jobs.ts'
 
 /** The steps of a restore, between which `init` checks the member's files. */
 export interface InitRestoreSteps {

@@ -4,11 +4,13 @@ import { statSync } from 'node:fs'
 import { counted, listText } from '../../../base/index.ts'
 import { rehearse, type PlanUnappliedManifest } from '../../../kube/insight/plan/index.ts'
 import { builtInKinds, groupVersion } from '../../../kube/api/kinds.ts'
-import { notChecked, verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { judgeWorkloads } from '../check-objects.ts'
 import { emptyCluster, NODES } from './empty-cluster.ts'
 import { freeFromOutside, identityOf } from './outside.ts'
 import { readFolder } from './read-folder.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
+import { notChecked } from '../../../base/health/finding.ts'
 
 /** With these codes, `why` misses an object that the user's cluster may well have. */
 const OUTSIDE =

@@ -6,13 +6,14 @@ import { claimText } from '../../../kube/api/objects/local-volumes.ts'
 import { isActive, isReady } from '../../../kube/api/objects/pods.ts'
 import { keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { KUBERNETES_VERSION } from '../../../kube/api/version.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { KUBELET_DIR } from '../../../kube/node/volumes/paths.ts'
 import { isWithin } from '../../../os/index.ts'
 import { converted, type TakeoverObjectConversion } from './convert.ts'
 import { folderVolumesIn, movable, pathOf, uninstallsIn } from './folder-volumes.ts'
 import { judgeGuards } from './guards.ts'
 import { allOf, oneOf, type TakeoverDistribution } from './origin.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 /** Older versions store kinds in forms that Keelson does not read. */
 const OLDEST_MINOR = 28

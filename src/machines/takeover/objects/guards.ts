@@ -4,9 +4,10 @@ import { ConfigMap, Node, Service } from '../../../kube/api/generated/core.ts'
 import { NetworkPolicy } from '../../../kube/api/generated/networking.ts'
 import { ClusterRoleBinding, RoleBinding } from '../../../kube/api/generated/rbac.ts'
 import { keyOf, type KubeObject } from '../../../kube/api/objects/resource.ts'
-import { verdictsOf, type HealthFinding } from '../../../kube/health/finding.ts'
+import { verdictsOf } from '../../../kube/health/finding.ts'
 import { TUNNELS } from '../../../kube/network/pod-network/backends.ts'
 import { allOf, type TakeoverDistribution } from './origin.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
 
 const BALANCER_LABEL = /^svccontroller\.k3s\.cattle\.io\/(enablelb|lbpool)$/
 const ENCRYPTING_BACKEND = /"Type"\s*:\s*"(wireguard|ipsec)"/i

@@ -7,7 +7,14 @@
  * name of a file says whose it is. Credentials never come from a flag or from the network.
  */
 export { lowerPriority } from '../../snapshot/lower-priority.ts'
-export { idsOf, ownerKey, ownerText, owns, parseOwner, sharedRevision } from '../../snapshot/owner.ts'
+export {
+  idsOf,
+  ownerKey,
+  ownerText,
+  owns,
+  parseOwner,
+  sharedRevision,
+} from '../../snapshot/owner.ts'
 export type { BackupOwner } from '../../snapshot/owner.ts'
 export {
   anyLoss,

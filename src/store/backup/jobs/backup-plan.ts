@@ -1,11 +1,6 @@
 import { access, constants } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import {
-  isS3Url,
-  openPlace,
-  readCredentials,
-  type BackupLocationConfig,
-} from '../archive/index.ts'
+import { isS3Url, openPlace, readCredentials, type BackupLocationConfig } from '../archive/index.ts'
 import { readPassword, type BackupEnvironmentVariables } from '../archive/index.ts'
 import { parseSchedule, type BackupSchedule } from '../schedule/index.ts'
 import { errorText, placeMistake, UsageError } from '../../../base/index.ts'

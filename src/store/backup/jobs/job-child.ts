@@ -1,28 +1,41 @@
 import { addAbortSignal } from 'node:stream'
-import {
-  describeOlderBackups,
-  isS3Url,
-  openPlace,
-  surveyBackups,
-} from '../archive/index.ts'
-import {
-  lowerPriority,
-  type BackupLocationConfig,
-  type BackupStorage,
-} from '../archive/index.ts'
+import { describeOlderBackups, isS3Url, openPlace, surveyBackups } from '../archive/index.ts'
+import { lowerPriority, type BackupLocationConfig, type BackupStorage } from '../archive/index.ts'
 import type { BackupWriteAndPruneOptions } from '../archive/index.ts'
 import { takeSnapshot } from '../changes/index.ts'
 import { aborted } from '../../../base/index.ts'
 import { adjustOomScore, makeFolder, serveParent } from '../../../os/index.ts'
 import type { BackupJobCalls, StoreBackupRequest } from './jobs.ts'
+import type { PasswordLock } from '../password/password-check.ts'
+import type { ScheduledVerifyRequest, VolumesToVerify } from '../verify/scheduled.ts'
 
 /** A job fails if no byte moves for this long, as on a network file system that hangs. */
 const STALL_MS = 10 * 60_000
 /** When memory runs out, Linux is to kill this process before the member. */
 const OOM_SCORE_ADJUSTMENT = 800
 
+/** How a job of the child process runs. */
+export interface JobContext {
+  readonly signal: AbortSignal
+  /** The process does not end before this work has. */
+  readonly perform: <Result>(work: Promise<Result>) => Promise<Result>
+  /** The same for work whose remains the parent removes. */
+  readonly abandonable: <Result>(work: Promise<Result>) => Promise<Result>
+}
+
+/** What the cluster half adds to the child: its jobs, and the volumes that it saves at a place. */
+export interface ClusterJobParts<Calls> {
+  jobs(context: JobContext): Calls
+  lockOfVolumes(
+    location: BackupLocationConfig,
+    passwordFile: string,
+    signal: AbortSignal,
+  ): Promise<PasswordLock>
+  volumesToVerify(order: ScheduledVerifyRequest, signal: AbortSignal): Promise<VolumesToVerify>
+}
+
 /** The child process of `runJob`, which kills it after its job. Without a parent it cleans up. */
-export function runJobChild(): Promise<never> {
+export function runJobChild<Calls>(cluster: ClusterJobParts<Calls>): Promise<never> {
   lowerPriority()
   adjustOomScore(OOM_SCORE_ADJUSTMENT)
   // Ctrl-C and systemd signal the parent too, which then stops this process.
@@ -46,7 +59,6 @@ export function runJobChild(): Promise<never> {
     if (!isS3Url(location.url)) await makeFolder(location.url).catch(() => undefined)
     return work(place, stall)
   }
-  // The parent removes what these jobs leave.
   const abandonable = <Result>(work: Promise<Result>): Promise<Result> => {
     return perform(Promise.race([work, aborted(signal)]))
   }
@@ -64,24 +76,18 @@ export function runJobChild(): Promise<never> {
         stall: NodeJS.Timeout,
       ): ReturnType<BackupJobCalls['take']> => {
         const bytes = watched(addAbortSignal(signal, process.stdin), stall)
-        const checkPassword = await guardFor(order, signal)
+        const checkPassword = await guardFor(order, cluster, signal)
         return takeSnapshot(place, { ...order, checkPassword }, bytes, signal)
       }
       return perform(inPlace(order.location, take))
     },
-    volumes: (order) => {
-      return perform(import('../../../machines/backups/volumes/scheduled.ts').then((it) => it.takeVolumes(order, signal)))
-    },
-    marks: (order) => {
-      return abandonable(
-        import('../../../machines/backups/volumes/scheduled.ts').then((it) => it.markAsScheduled(order, signal)),
-      )
-    },
     verify: (order) => {
-      const code = import('../verify/scheduled.ts')
-      return perform(code.then((it) => it.verifyAsScheduled(order, signal)))
+      const verify = async (): ReturnType<BackupJobCalls['verify']> => {
+        const { verifyAsScheduled } = await import('../verify/scheduled.ts')
+        return verifyAsScheduled(order, await cluster.volumesToVerify(order, signal), signal)
+      }
+      return perform(verify())
     },
-    inspect: ({ file }) => abandonable(import('../../../machines/restores/cluster/inspect.ts').then((it) => it.inspect(file))),
     restore: (options) => {
       const code = import('../../snapshot/index.ts')
       return abandonable(code.then((it) => it.restoreBackup(options, () => {})))
@@ -94,17 +100,21 @@ export function runJobChild(): Promise<never> {
     onStop()
     job.then(die, die)
   }
-  return serveParent(jobs, { onStop, onOrphaned })
+  return serveParent(
+    { ...cluster.jobs({ signal, perform, abandonable }), ...jobs } as BackupJobCalls,
+    { onStop, onOrphaned },
+  )
 }
 
 async function guardFor(
   { location, passwordFile, origin }: StoreBackupRequest,
+  cluster: ClusterJobParts<unknown>,
   signal: AbortSignal,
 ): Promise<BackupWriteAndPruneOptions['checkPassword']> {
   if (!passwordFile) return undefined
-  const { repositoryAt } = await import('../../../machines/backups/repository/repository.ts')
-  const { passwordGuard } = await import('../../../machines/backups/repository/password-check.ts')
-  return passwordGuard(await repositoryAt(location, passwordFile), origin, signal)
+  const { passwordGuard } = await import('../password/password-check.ts')
+  const lock = await cluster.lockOfVolumes(location, passwordFile, signal)
+  return passwordGuard(openPlace(location, process.env, signal), lock, origin, signal)
 }
 
 function watchedPlace(

@@ -6,10 +6,8 @@ import type {
 } from '../archive/index.ts'
 import type { RestoreBackupOptions } from '../../snapshot/index.ts'
 import type { TermStart } from '../../../base/index.ts'
-import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
-import type { ClusterCidrRanges } from '../../../machines/layout/ranges.ts'
 import type { ScheduledVerifyResult, ScheduledVerifyRequest } from '../verify/scheduled.ts'
-import type { VolumeBackupMarkRequest, VolumeBackupRequest } from '../../../machines/backups/volumes/scheduled.ts'
+import { RESTORE_BUMP } from '../../../base/backups/restore-bump.ts'
 
 /** The hidden command that runs one job in a child process. */
 export const BACKUP_JOB_COMMAND = 'backup-job'
@@ -31,27 +29,6 @@ export function bumpPast(highestRevision: number, revision: number): number {
   return BUMP_REVISIONS * (1 + Math.max(bumpsIn(highestRevision) - bumpsIn(revision), 0))
 }
 
-/** What `up` and `init` must know of a backup before they start on it. */
-export interface BackupContentsSummary {
-  /** Whether it has Kubernetes objects. */
-  readonly hasObjects: boolean
-  readonly hasEncryptedObjects: boolean
-  /** The numbers of `up`'s own nodes. */
-  readonly realNodes: number
-  readonly simulatedNodes: number
-  /** The address ranges, if a cluster of `init` has published them without encryption. */
-  readonly ranges?: ClusterCidrRanges | undefined
-  readonly hasEncryptedRanges: boolean
-  /** Whether it seems to be from k3s or kubeadm, and no cluster of `init` has run on it. */
-  readonly isForeign: boolean
-  /** The revision of its last write. */
-  readonly revision: number
-  /** The CAs of its cluster as PEM, unless they are encrypted or not published yet. */
-  readonly ca?: string | undefined
-  /** The cluster's setting `like`. */
-  readonly like?: string | undefined
-}
-
 /** A scheduled backup of the store. */
 export interface StoreBackupRequest extends Omit<BackupWriteAndPruneOptions, 'checkPassword'> {
   readonly terms: readonly TermStart[]
@@ -71,10 +48,6 @@ export interface BackupJobCalls {
     readonly clusterId: string
   }) => Promise<string | undefined>
   readonly take: (input: StoreBackupRequest) => Promise<BackupLocationScanResult>
-  /** The result is the number of volumes that were saved. */
-  readonly volumes: (input: VolumeBackupRequest) => Promise<number>
-  readonly marks: (input: VolumeBackupMarkRequest) => Promise<void>
   readonly verify: (input: ScheduledVerifyRequest) => Promise<ScheduledVerifyResult>
-  readonly inspect: (input: { readonly file: string }) => Promise<BackupContentsSummary>
   readonly restore: (input: RestoreBackupOptions) => Promise<{ readonly revision: number }>
 }

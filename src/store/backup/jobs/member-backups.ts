@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BackupEnvironmentVariables, BackupOwner } from '../archive/index.ts'
+import type { BackupOwner } from '../archive/index.ts'
 import { LeaderBackups, leads, wholeSeconds, type LastBackup } from '../schedule/index.ts'
 import {
   decodeJson,
@@ -18,15 +18,13 @@ import { realClock, replaceFile } from '../../../os/index.ts'
 import type { BackupPlace } from '../../../proto/index.ts'
 import type { BackupMetrics } from '../../server/http/index.ts'
 import { STORAGE_VERSION } from '../../server/index.ts'
-import { readKey } from '../../state/mvcc/index.ts'
-import { OWN_LEASE } from '../../../kube/control-plane/process/api-in-use.ts'
 import type { BackupSettings } from '../../settings/backups.ts'
 import { checkAccess, planBackups, type CheckedBackupSettings } from './backup-plan.ts'
 import { ChangesProcess } from './changes-process.ts'
 import { withLeaderMetrics } from './leader-metrics.ts'
 import { runJob } from './run-job.ts'
 import { BackgroundBackupVerifier } from '../verify/background.ts'
-import { BackgroundVolumeBackups } from '../../../machines/backups/volumes/background.ts'
+import type { ScheduledVerifyRequest } from '../verify/scheduled.ts'
 
 /** In the member's folder. It keeps the metric over a restart, and the schedule never reads it. */
 const RECORD = 'last-backup.json'
@@ -43,36 +41,61 @@ export interface RunningBackupSchedule {
   close(): Promise<void>
 }
 
-/** The member's own folder, and that of the Kubernetes API's keys. */
-interface MemberBackupPaths {
-  readonly folder: string
+/** What the cluster half adds to the backups of a member that serves the Kubernetes API. */
+export interface ObjectBackups {
+  /** The folder of that API's keys. */
   readonly keysDir: string
-  /** Where the member serves that API, if it does. */
-  readonly apiUrl: string | undefined
+  start(context: ObjectBackupContext): Promise<RunningObjectBackups>
+}
+
+export interface ObjectBackupContext {
+  readonly member: RunningMember
+  readonly plan: CheckedBackupSettings
+  /** A folder whose content can be deleted while no backup runs. */
+  readonly workDir: string
+  /** Whether a proof reads the place now, so that nothing may be deleted from it. */
+  readonly isProving: () => boolean
+  readonly log: Log
+}
+
+/** The work that follows the store's own backups. Its failure leaves those good. */
+export interface RunningObjectBackups {
+  readonly failures: number
+  /** In Unix milliseconds. */
+  readonly failedAt: number
+  /** Where a proof is published. Undefined unless the API is in use: a request would begin that. */
+  readonly api: ScheduledVerifyRequest['api']
+  surveying(signal: AbortSignal): void
+  taken(backup: string, owner: BackupOwner, signal: AbortSignal): void
+  /** Resolves when no backup of this kind is being saved. */
+  saved(): Promise<void>
+  /** Resolves when no job runs. */
+  ended(): Promise<void>
 }
 
 /** Backups whose flags are checked. */
 export interface PreparedBackupSchedule {
   /** Tells commands where to find the history that the store has compacted. */
   readonly place: BackupPlace
-  /** Rejects unless this process, or else a service with `variables`, can take them. */
-  check(variables?: BackupEnvironmentVariables): Promise<void>
+  readonly plan: CheckedBackupSettings
+  /** Rejects unless this process can take them. */
+  check(): Promise<void>
   /** See `MemberDeps.findOlderBackups`. A place that cannot be read must not prevent a start. */
   findOlder(clusterId: bigint, log: Log): Promise<string | undefined>
   /** Takes backups whenever the member leads. */
-  start(member: RunningMember, folders: MemberBackupPaths, log: Log): Promise<RunningBackupSchedule>
+  start(member: RunningMember, folder: string, log: Log): Promise<RunningBackupSchedule>
 }
 
 /** Rejects as {@link planBackups} does. */
 export async function planMemberBackups(
   settings: BackupSettings,
-  hasApi: boolean,
+  objects: ObjectBackups | undefined,
 ): Promise<PreparedBackupSchedule> {
-  const plan = await planBackups(settings, hasApi)
+  const plan = await planBackups(settings, objects !== undefined)
   return {
     place: { ...plan.location, passwordFile: plan.passwordFile },
-    check: async (variables) => {
-      if (variables) return (await import('../../../machines/backups/service-check.ts')).checkForService(plan, variables)
+    plan,
+    check: async () => {
       await checkAccess(plan).catch((cause: unknown) => {
         throw new UsageError(errorText(cause), { cause })
       })
@@ -89,63 +112,35 @@ export async function planMemberBackups(
         return undefined
       }
     },
-    start: (member, folders, log) => startBackups(member, plan, folders, log),
+    start: (member, folder, log) => startBackups(member, plan, objects, folder, log),
   }
 }
 
 async function startBackups(
   member: RunningMember,
   plan: CheckedBackupSettings,
-  { folder, keysDir, apiUrl }: MemberBackupPaths,
+  objectBackups: ObjectBackups | undefined,
+  folder: string,
   log: Log,
 ): Promise<RunningBackupSchedule> {
   const { location, schedule, keep, changesMs, budgetBytes, passwordFile } = plan
   const proofs = new BackgroundBackupVerifier({ clock: realClock, log })
-  const volumes = new BackgroundVolumeBackups(log)
-  /** The store's backup is good by then, and stays so if this fails. */
-  const startVolumes = (backup: string, owner: BackupOwner, signal: AbortSignal): void => {
-    if (apiUrl === undefined) return
-    if (!plan.keepsVolumes) {
-      return log.info('the backup has no local volumes; see --backup-volumes', { file: backup })
-    }
-    const order = {
-      location,
-      passwordFile,
-      backup,
-      owner,
-      apiUrl,
-      keysDir,
-      cacheDir: join(folder, WORK_DIR, 'cache'),
-      scratch: join(folder, WORK_DIR, 'repair'),
-      mayPrune: !proofs.isReading,
-    }
-    volumes.start(backup, signal, () => runJob('volumes', order, signal))
-  }
-  const isApiUsed = (): boolean =>
-    readKey(member.store, OWN_LEASE, member.store.revision) !== undefined
-  let marking: Promise<void> | undefined
-  /** Once per start, which follows each upgrade and each restore of the store. */
-  const startMarks = (signal: AbortSignal): void => {
-    if (apiUrl === undefined || !plan.keepsVolumes || !isApiUsed()) return
-    const order = { location, passwordFile, apiUrl, keysDir }
-    marking ??= runJob('marks', order, signal).catch((error: unknown) => {
-      // The place may have no volumes yet. The next backup reports any other cause.
-      log.debug('cannot record the backups in the volumes', { error: errorText(error) })
-      marking = undefined
-    })
-  }
+  const workDir = join(folder, WORK_DIR)
+  const isProving = (): boolean => proofs.isReading
+  const objects = await objectBackups?.start({ member, plan, workDir, isProving, log })
+  const keysDir = plan.keepsKeys ? objectBackups?.keysDir : undefined
   const startProofs = (owner: BackupOwner, signal: AbortSignal): void => {
     if (budgetBytes === 0) return
     const delayMs = Math.min(5 * schedule.longestGapMs, PROOF_DELAY_MS_MAX)
-    proofs.start({ delayMs, ready: () => volumes.ended() }, signal, async () => {
-      const scratch = join(folder, WORK_DIR, 'proofs')
+    proofs.start({ delayMs, ready: async () => objects?.saved() }, signal, async () => {
+      const scratch = join(workDir, 'proofs')
       const saved = backups.saver?.savedRevision
       // The store may have compacted that revision.
       const hash = saved
         ? await member.upkeep.hashHistory(saved, signal).catch(() => undefined)
         : undefined
-      const order = { location, passwordFile, owner, budgetBytes, scratch, keysDir, hash }
-      return runJob('verify', { ...order, apiUrl: isApiUsed() ? apiUrl : undefined }, signal)
+      const order = { location, passwordFile, owner, budgetBytes, scratch, hash }
+      return runJob('verify', { ...order, api: objects?.api }, signal)
     })
   }
   const record = join(folder, RECORD)
@@ -163,19 +158,18 @@ async function startBackups(
     clock: realClock,
     log,
     survey: (now, verified, signal) => {
-      startMarks(signal)
+      objects?.surveying(signal)
       return runJob('survey', { location, now, verified }, signal)
     },
     take: async (order, snapshot, signal) => {
-      const keys = plan.keepsKeys ? keysDir : undefined
-      const input = { ...order, keep, location, passwordFile, keysDir: keys }
+      const input = { ...order, keep, location, passwordFile, keysDir }
       const taken = await runJob('take', input, signal, snapshot)
-      if (taken.newest) startVolumes(taken.newest.name, order.origin, signal)
+      if (taken.newest) objects?.taken(taken.newest.name, order.origin, signal)
       startProofs(order.origin, signal)
       return taken
     },
     keysChangedAt: () => {
-      const ca = plan.keepsKeys && statSync(join(keysDir, 'ca.crt'), { throwIfNoEntry: false })
+      const ca = keysDir && statSync(join(keysDir, 'ca.crt'), { throwIfNoEntry: false })
       return ca ? wholeSeconds(ca.mtimeMs) : 0
     },
     remember: (last) => replaceFile(record, encodeJson({ ...last, to: location.url })),
@@ -187,8 +181,8 @@ async function startBackups(
     lastSuccessSeconds: scheduler.last.time / 1000,
     // A former leader's backup may be larger than the newest.
     lastSizeBytes: leads(member) ? scheduler.last.bytes : 0,
-    failures: scheduler.failures + volumes.failures + (saver?.failures ?? 0),
-    lastFailureSeconds: Math.max(scheduler.failedAt, volumes.failedAt) / 1000,
+    failures: scheduler.failures + (objects?.failures ?? 0) + (saver?.failures ?? 0),
+    lastFailureSeconds: Math.max(scheduler.failedAt, objects?.failedAt ?? 0) / 1000,
     lastProofSeconds: (proofs.last?.storeProvenAt ?? 0) / 1000,
     damaged: leads(member) ? (proofs.last?.damaged ?? 0) : 0,
     intervalSeconds: schedule.longestGapMs / 1000,
@@ -202,8 +196,7 @@ async function startBackups(
       await backups.close()
       unsubscribe()
       archive?.kill()
-      await marking
-      await volumes.ended()
+      await objects?.ended()
       await proofs.ended()
     },
   }

@@ -1,6 +1,6 @@
 import { errorText, sleep, type Clock, type Log } from '../../../base/index.ts'
-import type { BackupVerificationStatus } from '../../../machines/backups/verify/publish.ts'
 import type { ScheduledVerifyResult } from './scheduled.ts'
+import type { BackupVerificationStatus } from './status.ts'
 
 /** Runs the schedule's rounds beside its backups, one at a time. */
 export class BackgroundBackupVerifier {

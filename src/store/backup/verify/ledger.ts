@@ -1,7 +1,6 @@
 // What the checks of a place of backups have found. It lies at that place, so it outlives a leader
 // and a restore of the store, and a command and the schedule share it. Pure.
 import { parseRecord } from '../../../base/index.ts'
-import type { ResticVolumeSnapshot } from '../../../kube/addons/local-volumes/backups/restic.ts'
 
 /** One attempt to restore something. All times are Unix milliseconds. */
 export interface TestRestoreRecord {
@@ -13,6 +12,13 @@ export interface TestRestoreRecord {
 /** An attempt to restore a snapshot of a volume. */
 export interface VolumeTestRestoreRecord extends TestRestoreRecord {
   readonly volume: string
+}
+
+/** A snapshot of a volume, which the cluster half saves at the same place. */
+interface SavedVolume {
+  readonly id: string
+  readonly volume: string
+  readonly time: number
 }
 
 /** Something at the place that is missing, or has other bytes than were written. */
@@ -106,7 +112,7 @@ export function troubleOf(
 /** The proofs that still say something about these snapshots. */
 export function currentProofs(
   proofs: BackupVerificationLedger['proofs'],
-  saved: readonly ResticVolumeSnapshot[],
+  saved: readonly SavedVolume[],
 ): BackupVerificationLedger['proofs'] {
   const ids = new Set(saved.map(({ id }) => id))
   const telling = new Set(
@@ -123,10 +129,10 @@ export function currentProofs(
  * The snapshots that a restore can count on. Those of a volume share most of their bytes. So once
  * one has failed, only those count that have passed since, or were taken after such a pass.
  */
-export function trustedAmong(
-  saved: readonly ResticVolumeSnapshot[],
+export function trustedAmong<Saved extends SavedVolume>(
+  saved: readonly Saved[],
   proofs: BackupVerificationLedger['proofs'],
-): readonly ResticVolumeSnapshot[] {
+): readonly Saved[] {
   const volumes = new Set(saved.map(({ volume }) => volume))
   const troubles = new Map([...volumes].map((volume) => [volume, troubleOf(proofs, volume)]))
   return saved.filter(({ id, volume, time }) => {

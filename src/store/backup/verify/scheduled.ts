@@ -1,12 +1,23 @@
 // The schedule's round, in a child process of the leader.
-import type { BackupLocationConfig, BackupOwner } from '../archive/index.ts'
-import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
+import { removeFolders } from '../../../os/index.ts'
 import type { HistoryHash } from '../../state/mvcc/index.ts'
-import { markVolumes } from '../../../machines/backups/volumes/marks.ts'
-import { repositoryAt } from '../../../machines/backups/repository/repository.ts'
-import { connectToOwnApi } from '../../../machines/backups/volumes/scheduled.ts'
-import { placeProofOf, publishPlaceProof, type BackupVerificationStatus } from '../../../machines/backups/verify/publish.ts'
-import { verifyPlace } from './round.ts'
+import type { BackupLocationConfig, BackupOwner } from '../archive/index.ts'
+import type { RoundState } from './round-state.ts'
+import { runRound, type VerifyRoundReport, type VolumeChecks } from './round.ts'
+import { placeProofOf, type BackupVerificationStatus } from './status.ts'
+
+/** Where a member's API server listens, and the folder of its keys. */
+export interface MemberApiAccess {
+  readonly apiUrl: string
+  readonly keysDir: string
+}
+
+/** The cluster half's part in a scheduled round. */
+export interface VolumesToVerify {
+  checksOf(round: RoundState): VolumeChecks
+  /** Tells the cluster what the round has found. */
+  publish(report: VerifyRoundReport, proof: BackupVerificationStatus): Promise<void>
+}
 
 export interface ScheduledVerifyRequest {
   readonly location: BackupLocationConfig
@@ -16,9 +27,8 @@ export interface ScheduledVerifyRequest {
   readonly budgetBytes: number
   /** A folder that nothing else uses. */
   readonly scratch: string
-  /** Undefined unless the Kubernetes API is in use, since a request would begin that. */
-  readonly apiUrl: string | undefined
-  readonly keysDir: string
+  /** Where the result is published, if anywhere. */
+  readonly api: MemberApiAccess | undefined
   /** The store's hash at a revision that is saved. */
   readonly hash?: HistoryHash | undefined
 }
@@ -33,31 +43,25 @@ export interface ScheduledVerifyResult {
 
 export async function verifyAsScheduled(
   order: ScheduledVerifyRequest,
+  volumes: VolumesToVerify,
   signal: AbortSignal,
 ): Promise<ScheduledVerifyResult> {
-  const { location, passwordFile, owner, budgetBytes, scratch, apiUrl, keysDir } = order
+  const { location, passwordFile, owner, budgetBytes, scratch } = order
   // A round that was killed has left its files.
   await removeFolders([scratch])
-  const repository = passwordFile ? await repositoryAt(location, passwordFile) : undefined
-  const report = await verifyPlace({
+  const options = {
     location,
-    repository,
     passwordFile,
     scratch,
     schedule: { budgetBytes },
     running: { owner, hashAt: async () => order.hash },
     tell: () => {},
     signal,
-  })
-  const { checks, hasNews, ledger, saved } = report
-  const proof = placeProofOf(location.url, report, owner)
-  if (apiUrl !== undefined && hasNews) {
-    const { client } = await connectToOwnApi({ apiUrl, keysDir }, signal)
-    await publishPlaceProof(client, proof)
-    if (repository && saved) {
-      await markVolumes(client, { place: repository.url, saved, ...ledger }, { repository, signal })
-    }
   }
+  const report = await runRound(options, (round) => volumes.checksOf(round))
+  const { checks, hasNews } = report
+  const proof = placeProofOf(location.url, report, owner)
+  if (hasNews) await volumes.publish(report, proof)
   return {
     proof,
     proven: checks.flatMap(({ outcome, subject }) => (outcome === 'proven' ? subject : [])),

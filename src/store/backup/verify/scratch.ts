@@ -2,9 +2,7 @@
 import { mkdtemp, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bytesText } from '../../../base/index.ts'
-import { removeFolders } from '../../../kube/addons/local-volumes/folder-store.ts'
-import { roomForCopy } from '../../../kube/addons/local-volumes/room.ts'
-import { makeFolder, runProgram } from '../../../os/index.ts'
+import { makeFolder, runProgram, removeFolders, roomForCopy } from '../../../os/index.ts'
 
 const WATCH_MS = 100
 

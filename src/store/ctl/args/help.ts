@@ -2,8 +2,8 @@ import { Command, Option } from 'commander'
 import { durationText } from '../../../base/index.ts'
 import type { CtlCommand } from '../command.ts'
 import { typedName, type CtlFlagSpec, type CtlFlagSpecs } from './flags.ts'
-import { examplesHelp } from '../../../cli/examples-help.ts'
-import { hasKeyForm, namesKeys } from '../key-forms.ts'
+import { CTL_EXAMPLES } from '../examples.ts'
+import { examplesHelp } from './examples-help.ts'
 
 /** The help page of the last command in `path`. */
 export function helpText(path: readonly CtlCommand[]): string {
@@ -21,8 +21,8 @@ export function helpText(path: readonly CtlCommand[]): string {
   }
   // Most examples leave out the optional word ctl.
   const name = shown.name()
-  const isOfCtl = (args: string): boolean => !hasKeyForm(command.name) || namesKeys(args.split(' '))
-  shown.addHelpText('after', examplesHelp(name) || examplesHelp(name.replace(' ctl', ''), isOfCtl))
+  const examples = examplesHelp(CTL_EXAMPLES, name)
+  shown.addHelpText('after', examples || examplesHelp(CTL_EXAMPLES, name.replace(' ctl', '')))
   let text = ''
   // `helpInformation` would omit the text added by `addHelpText`.
   shown.configureOutput({ writeOut: (part) => (text += part) }).outputHelp()

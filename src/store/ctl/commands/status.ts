@@ -1,7 +1,6 @@
 import { createColors } from 'picocolors'
 import { bytesText, errorText, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
-import { failsCheck, remedyLabel, type HealthFinding } from '../../../kube/health/finding.ts'
 import { hasClientPort } from '../../health/members.ts'
 import {
   checkStore,
@@ -19,6 +18,8 @@ import { lineOf, raw, type CtlOutputLine } from '../output/line.ts'
 import { storeWords } from '../past/rewind-line.ts'
 import { shellWord } from '../past/shell-word.ts'
 import type { CtlCommandContext } from '../session.ts'
+import type { HealthFinding } from '../../../base/health/finding.ts'
+import { failsCheck, remedyLabel } from '../../../base/health/finding.ts'
 
 /** An endpoint's status, or the error that prevented reading it. */
 export interface EndpointStatusReport {

@@ -11,7 +11,6 @@ import {
   type LoadLimit,
   type LoadLimitSubject,
 } from '../../../base/index.ts'
-import { NANO, parseQuantity } from '../../../kube/api/quantity.ts'
 import type { MemberLoad } from '../../../proto/index.ts'
 import { text, uint, type CtlFlagValues } from '../args/flags.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
@@ -79,10 +78,14 @@ export function readBounds(
 }
 
 function readSize(size: string): number {
-  // A quantity has no `B` and no `K`, and its `m` is a thousandth.
-  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?) ?([kKMGT]|[KMGT]i)?B?$/.exec(size) ?? []
-  const quantity = amount && parseQuantity(`${amount}${unit === 'K' ? 'k' : unit}`)
-  if (quantity) return Number((quantity.nano + NANO - 1n) / NANO)
+  const [, whole, fraction = '', unit = ''] =
+    /^(\d+)(?:\.(\d+))? ?([kKMGT]|[KMGT]i)?B?$/.exec(size) ?? []
+  if (whole !== undefined) {
+    const power = BigInt(unit === '' ? 0 : 1 + 'KMGT'.indexOf(unit.charAt(0).toUpperCase()))
+    const scaled = BigInt(whole + fraction) * (unit.endsWith('i') ? 1024n : 1000n) ** power
+    const divisor = 10n ** BigInt(fraction.length)
+    return Number((scaled + divisor - 1n) / divisor)
+  }
   throw badArguments(`--bytes needs a size such as 4096, 500kB or 10MiB, not "${size}"`)
 }
 

@@ -1,7 +1,7 @@
 // One change of one key, as lines and as JSON.
 import { counted } from '../../../base/index.ts'
 import type { HistoryPoint, KeyValue } from '../../../client/index.ts'
-import { fieldLines } from '../../../kube/insight/rewind/index.ts'
+import { diffLines } from '../../../base/diff/value-diff.ts'
 import type { GoJsonObject } from '../output/go-json.ts'
 import { leaseText } from '../output/view.ts'
 import { keyText, valueText } from './key-text.ts'
@@ -25,9 +25,7 @@ export function changeLines(change: KeyChange): readonly string[] {
   const old = before ? valueText(before.value) : type === 'create' ? undefined : '(compacted)'
   const now = after && valueText(after.value)
   const isSame = before && after && Buffer.compare(before.value, after.value) === 0
-  const [first = '', ...rest] = isSame
-    ? [': the same value']
-    : fieldLines({ path: '', before: old, after: now })
+  const [first = '', ...rest] = isSame ? [': the same value'] : diffLines('', old, now)
   const more = rest.length - LINES_MAX
   return [
     `  ${SIGNS[type]} ${keyText(key)}${shortened(first)}${leaseRemark(change)}`,

@@ -1,4 +1,4 @@
-import { counted, errorText } from '../../../base/index.ts'
+import { counted, errorText, bytesToText } from '../../../base/index.ts'
 import {
   ObjectKeyError,
   PastError,
@@ -21,6 +21,7 @@ import { outcomeJson, outcomeLines, planJson, printPlan, printSteps } from './re
 import { writesOf } from './rewind-view.ts'
 import { shellWord } from './shell-word.ts'
 import { StreamPrinter } from './stream-printer.ts'
+import { objectAdvice } from './object-advice.ts'
 
 const FLAGS = {
   ...KEYS_FLAGS,
@@ -52,8 +53,8 @@ export const rewindCommand = command('rewind', {
       await carryOut(plan, keys, call, out)
     } catch (error) {
       if (!(error instanceof ObjectKeyError)) throw pastFailure(error)
-      const { objectAdvice } = await import('./object-advice.ts')
-      throw new CtlError('badInput', objectAdvice(error.key, to))
+      const target = await ctl.deps.objectOfKey?.(bytesToText(error.key))
+      throw new CtlError('badInput', objectAdvice(error.key, to, target))
     } finally {
       await plan?.close()
       await out.flush()

@@ -4,10 +4,11 @@ import { errorText } from '../../../base/index.ts'
 import { checkCaFile, checkKeyPair } from '../../../rpc/index.ts'
 import { checkSettings, type CheckedMemberSettings } from '../../process/check-settings.ts'
 import { BACKUP_SETTINGS } from '../../settings/backups.ts'
-import { readServerSetup } from '../../settings/server-sources.ts'
+import { readMemberSetup } from '../../settings/sources.ts'
 import type { GivenSettingTexts } from '../../../base/settings/setting.ts'
 import { STORE_SETTINGS } from '../../settings/store.ts'
 import { EmbedError } from '../error.ts'
+import { MEMBER_SETTINGS } from '../../settings/member-settings.ts'
 
 /** Checks the flags as `keelson server` does. Rejects with EmbedError `badOption`. */
 export async function checkedSettingsOf(
@@ -19,7 +20,7 @@ export async function checkedSettingsOf(
       throw new Error(`flags has ${name}, which is no flag of the store or of its backups`)
     }
     // The `ETCD_` variables are left out: the program may have them for another store.
-    const { flags, warnings } = await readServerSetup(given, {})
+    const { flags, warnings } = await readMemberSetup(MEMBER_SETTINGS, given, {})
     const checked = await checkSettings(flags)
     checkTlsFiles(flags.peerCertFile, flags.peerKeyFile, flags.peerTrustedCaFile)
     checkTlsFiles(flags.certFile, flags.keyFile, flags.trustedCaFile)

@@ -1,6 +1,6 @@
 import { plainFields, type LogFields } from '../../../base/index.ts'
 import type { ServerLog } from '../../../os/log/server-log.ts'
-import type { ServerSettings } from '../../settings/server.ts'
+import type { MemberSettings } from '../../settings/member-settings.ts'
 import type { MemberThreadReport } from '../messages.ts'
 import type { EmbedLog } from '../options.ts'
 
@@ -9,7 +9,7 @@ const RANKS = { debug: 0, info: 1, warn: 2, error: 3, panic: 3, fatal: 3 } as co
 
 /** A log that sends its lines from `threshold` up to the program, and none without a threshold. */
 export function forwardedLog(
-  threshold: ServerSettings['logLevel'] | undefined,
+  threshold: MemberSettings['logLevel'] | undefined,
   send: (line: MemberThreadReport) => void,
   common: LogFields = {},
 ): ServerLog {

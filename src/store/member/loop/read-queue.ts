@@ -1,4 +1,10 @@
-import { Fifo, SyncListenerPromise, type Clock, type Random, type Timer } from '../../../base/index.ts'
+import {
+  Fifo,
+  SyncListenerPromise,
+  type Clock,
+  type Random,
+  type Timer,
+} from '../../../base/index.ts'
 import type { ReadState, ProposalRefusal } from '../../raft/core/index.ts'
 import { MemberError } from '../api.ts'
 import { LIMITS } from '../limits.ts'

@@ -1,4 +1,10 @@
-import { decodeJson, encodeJson, errorText, Fifo, OLDER_RELEASE_ERROR } from '../../../base/index.ts'
+import {
+  decodeJson,
+  encodeJson,
+  errorText,
+  Fifo,
+  OLDER_RELEASE_ERROR,
+} from '../../../base/index.ts'
 import type { RaftStatus } from '../../raft/core/index.ts'
 import type { Member } from '../api.ts'
 import type { MemberContext } from '../context.ts'

@@ -1,5 +1,5 @@
 /**
- * run/local-cluster: runs members as child processes, for `keelson up`, chaos runs and tests.
+ * local-cluster: runs members as child processes, for `keelson up`, chaos runs and tests.
  *
  * A process that is started here is stopped only by its pid. A cluster's ports are recorded in its
  * directory and never change. This folder interacts with a member only through its command line,

@@ -5,14 +5,9 @@
  * once durable. Invariants: entries, hard state and the log's start change atomically; no index is
  * missing between first and last; a log that lost committed entries is never opened; only entries
  * covered by synced state are truncated. The simulator runs the same code on its MemoryDisk. This
- * module never retries a failed write, interprets an entry or opens a file. The `level-*` files
- * parse LevelDB's formats from bytes that the caller supplies.
+ * module never retries a failed write, interprets an entry or opens a file.
  */
 export { decodeConfChange, encodeConfChange } from './conf-change-wire.ts'
-export { liveFiles, type LevelDbLiveFiles } from '../../member/disk/level/format/manifest.ts'
-export { tableFault, tableWrites } from '../../member/disk/level/format/table.ts'
-export { inspectWal, isSound, type TornBatchKind, type WalFileSummary } from '../../member/disk/level/format/wal.ts'
-export { compareWrites, walWrites, type LevelDbWriteRecord } from '../../member/disk/level/format/write.ts'
 export { DAMAGE_ADVICE, damageText } from './log-damage.ts'
 export { HEAD_KEY, NOTE_KEY } from './log-key.ts'
 export type { RaftLogPosition } from './log-marks.ts'

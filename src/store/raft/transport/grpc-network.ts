@@ -5,7 +5,12 @@ import {
   type Log,
   type MemberNetwork,
 } from '../../../base/index.ts'
-import type { RpcClientTls, AcceptorOptions, RpcEngine, RpcServerOptions } from '../../../rpc/index.ts'
+import type {
+  RpcClientTls,
+  AcceptorOptions,
+  RpcEngine,
+  RpcServerOptions,
+} from '../../../rpc/index.ts'
 import { GrpcPeerLink, type PeerChannelOpener } from './grpc-peer-link.ts'
 import {
   linkKeepaliveMs,

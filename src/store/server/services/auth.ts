@@ -1,5 +1,10 @@
 import { AuthError, permitRoot, ROOT, type AuthStore } from '../../state/auth/index.ts'
-import { EMPTY_BYTES, type SyncListenerPromise, type Log, type Random } from '../../../base/index.ts'
+import {
+  EMPTY_BYTES,
+  type SyncListenerPromise,
+  type Log,
+  type Random,
+} from '../../../base/index.ts'
 import { MemberError, type Member, type ProposedRequest } from '../../member/index.ts'
 import {
   PermissionType,

@@ -1,4 +1,10 @@
-import { codec, EntryType, type Entry, type Metadata, type WalSnapshot } from '../../../proto/index.ts'
+import {
+  codec,
+  EntryType,
+  type Entry,
+  type Metadata,
+  type WalSnapshot,
+} from '../../../proto/index.ts'
 import { unreadable } from './errors.ts'
 import { RecordType, walRecords } from './wal-records.ts'
 

@@ -1,4 +1,9 @@
-import { assert, SortedKeySequence, SummedMap, type StateMachineBackend } from '../../../base/index.ts'
+import {
+  assert,
+  SortedKeySequence,
+  SummedMap,
+  type StateMachineBackend,
+} from '../../../base/index.ts'
 import type { Init, LeaseCheckpoint } from '../../../proto/generated/messages.ts'
 import type { SpanEndLookup, AttachedKeySpan } from './attached-keys.ts'
 import { refuseTooLarge } from './check-grant.ts'

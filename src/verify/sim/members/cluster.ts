@@ -1,5 +1,9 @@
 import type { MemberDataDisk } from '../../../base/index.ts'
-import { MEMBER_DEFAULTS, type MemberOptions, type RunningMember } from '../../../store/member/index.ts'
+import {
+  MEMBER_DEFAULTS,
+  type MemberOptions,
+  type RunningMember,
+} from '../../../store/member/index.ts'
 import { MembershipError } from '../../../store/state/membership/index.ts'
 import { CLUSTER_VERSION } from '../../../store/server/index.ts'
 import { bootMember } from './boot-member.ts'

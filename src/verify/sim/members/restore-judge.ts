@@ -1,5 +1,10 @@
 import { readAll, type BackupStorage } from '../../../store/backup/archive/index.ts'
-import { backupsInOrder, listChain, planRestore, replay } from '../../../store/backup/changes/index.ts'
+import {
+  backupsInOrder,
+  listChain,
+  planRestore,
+  replay,
+} from '../../../store/backup/changes/index.ts'
 import { EtcdDatabaseReader, writeSnapshot } from '../../../store/snapshot/index.ts'
 import { errorText, seededRandom, type Clock, type Random } from '../../../base/index.ts'
 import { SUM_BYTES } from '../../../store/snapshot/index.ts'

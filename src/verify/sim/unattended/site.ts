@@ -1,4 +1,8 @@
-import { ArchiveError, describeOlderBackups, surveyBackups } from '../../../store/backup/archive/index.ts'
+import {
+  ArchiveError,
+  describeOlderBackups,
+  surveyBackups,
+} from '../../../store/backup/archive/index.ts'
 import { ChangeArchive, takeSnapshot } from '../../../store/backup/changes/index.ts'
 import { LeaderBackups } from '../../../store/backup/schedule/index.ts'
 import { descendFrom, sleep, type MemberNetwork } from '../../../base/index.ts'

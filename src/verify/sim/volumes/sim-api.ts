@@ -1,7 +1,6 @@
 // A compare-and-swap store of objects, and the network over which agents reach it and each other.
 import { chance, InvariantError, sleep } from '../../../base/index.ts'
 import type { KubeObject, Resource } from '../../../kube/api/objects/resource.ts'
-import { RESTORE_BUMP } from '../../../kube/api/objects/volume-phase.ts'
 import { timeText } from '../../../kube/api/times.ts'
 import { mergePatch } from '../../../kube/apiserver/merge/patch/merge-patch.ts'
 import { ApiRefusal } from '../../../kube/client/api-client.ts'
@@ -9,6 +8,7 @@ import type { InformerCacheReader } from '../../../kube/client/cache/view.ts'
 import type { JsonValue } from '../../../proto/index.ts'
 import type { SimHost } from '../host.ts'
 import type { SimWorld } from '../world.ts'
+import { RESTORE_BUMP } from '../../../base/backups/restore-bump.ts'
 
 /** The name of the volume, and of its claim, its placement and its pod. */
 export const AT = { namespace: 'default', name: 'data' } as const

@@ -1,7 +1,7 @@
 // `keelson chaos --health`: its judge on made-up views, and two short runs.
 import t, { test } from 'tap'
 import type { FindingCode } from '../../../../src/kube/health/codes.ts'
-import { notChecked, verdictsOf } from '../../../../src/kube/health/finding.ts'
+import { verdictsOf } from '../../../../src/kube/health/finding.ts'
 import {
   disagreements,
   namingOf,
@@ -10,6 +10,7 @@ import {
 import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
 import { keelson } from '../../../harness/run-keelson.ts'
 import { temporaryDir } from '../../../harness/processes.ts'
+import { notChecked } from '../../../../src/base/health/finding.ts'
 
 t.setTimeout(1_200_000)
 

@@ -5,7 +5,11 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { test, type Test } from 'tap'
 import { sleep } from '../../../../src/base/index.ts'
-import { historyOf, performRewind, prepareRewind } from '../../../../src/kube/insight/rewind/index.ts'
+import {
+  historyOf,
+  performRewind,
+  prepareRewind,
+} from '../../../../src/kube/insight/rewind/index.ts'
 import { planData } from '../../../../src/kube/insight/rewind/index.ts'
 import { CustomResourceDefinition } from '../../../../src/kube/api/generated/apiextensions.ts'
 import { Deployment } from '../../../../src/kube/api/generated/apps.ts'

@@ -1,5 +1,5 @@
-import type { HealthFinding } from '../../../../src/kube/health/finding.ts'
 import type { Vm } from '../vm.ts'
+import type { HealthFinding } from '../../../../src/base/health/finding.ts'
 
 /** No command mends these on a machine without a time server, a fast disk or Docker Hub. */
 const OF_EMULATION = ['clock', 'disk', 'registry']

@@ -7,15 +7,12 @@ import {
 } from '../../../../src/kube/addons/local-volumes/control/conditions.ts'
 import { stepPlacement } from '../../../../src/kube/addons/local-volumes/control/step.ts'
 import { isSame } from '../../../../src/kube/api/objects/same.ts'
-import {
-  phaseOf,
-  RESTORE_BUMP,
-  storeRevisionOf,
-} from '../../../../src/kube/api/objects/volume-phase.ts'
+import { phaseOf, storeRevisionOf } from '../../../../src/kube/api/objects/volume-phase.ts'
 import type { VolumePlacement } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { parseVersion } from '../../../../src/kube/api/objects/volume-version.ts'
 import type { RunCommand } from '../../../transcripts/run-transcripts.ts'
 import { changed, fieldsOf, placementOf, withReport, wordsOf, type Fields } from './script-words.ts'
+import { RESTORE_BUMP } from '../../../../src/base/backups/restore-bump.ts'
 
 type Situation = Parameters<typeof workCondition>[1]
 

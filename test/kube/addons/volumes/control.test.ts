@@ -18,12 +18,12 @@ import {
 } from '../../../../src/kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../../src/kube/api/objects/resource.ts'
 import { OUT_OF_SERVICE } from '../../../../src/kube/api/objects/taints.ts'
-import { RESTORE_BUMP } from '../../../../src/kube/api/objects/volume-phase.ts'
 import { VolumePlacement } from '../../../../src/kube/api/objects/volume-placement.ts'
 import { ApiRefusal } from '../../../../src/kube/client/api-client.ts'
 import type { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import type { ControllerTask } from '../../../../src/kube/client/runner/writes.ts'
 import { actionsOf, ago, planOf, stored, writesOf } from '../../controllers/plan-fixtures.ts'
+import { RESTORE_BUMP } from '../../../../src/base/backups/restore-bump.ts'
 
 const TERM = 'b/15000/x'
 const claimRef = { namespace: 'default', name: 'data', uid: 'first' }

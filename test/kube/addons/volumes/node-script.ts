@@ -9,7 +9,6 @@ import type {
   VolumeReplicaPhase,
 } from '../../../../src/kube/addons/local-volumes/node/state.ts'
 import { newNode, stepNode } from '../../../../src/kube/addons/local-volumes/node/step.ts'
-import { RESTORE_BUMP } from '../../../../src/kube/api/objects/volume-phase.ts'
 import {
   reportOf,
   type VolumePlacement,
@@ -17,6 +16,7 @@ import {
 import { LIVE, parseVersion } from '../../../../src/kube/api/objects/volume-version.ts'
 import type { RunCommand } from '../../../transcripts/run-transcripts.ts'
 import { changed, fieldsOf, placementOf, withReport, wordsOf, type Fields } from './script-words.ts'
+import { RESTORE_BUMP } from '../../../../src/base/backups/restore-bump.ts'
 
 export function nodeScript(): RunCommand {
   let node: VolumeNodeState

@@ -1,7 +1,6 @@
 // What a rewind writes, as a table: objects as they were and as they are in, steps out.
 import { test } from 'tap'
 import { decide } from '../../../../src/kube/insight/rewind/decide.ts'
-import { fieldLines } from '../../../../src/base/diff/field-diff.ts'
 import { labelOf, type RewindDecision } from '../../../../src/kube/insight/rewind/step.ts'
 import type { RewindStorageState } from '../../../../src/kube/insight/rewind/volumes.ts'
 import type {
@@ -9,6 +8,7 @@ import type {
   PersistentVolumeClaim,
 } from '../../../../src/kube/api/generated/core.ts'
 import type { KubeObject } from '../../../../src/kube/api/objects/resource.ts'
+import { fieldLines } from '../../../../src/kube/insight/rewind/field-lines.ts'
 
 const CONTROLLER = 'kube-controller-manager'
 const NO_STORAGE: RewindStorageState = {

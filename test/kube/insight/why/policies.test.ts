@@ -5,7 +5,10 @@ import { explain, explainConnection } from '../../../../src/kube/insight/why/ind
 import { Namespace, Pod, Service } from '../../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../../src/kube/api/generated/discovery.ts'
 import { NetworkPolicy } from '../../../../src/kube/api/generated/networking.ts'
-import { OBSERVATIONS_PARAMETER, type PodObservations } from '../../../../src/kube/api/observations.ts'
+import {
+  OBSERVATIONS_PARAMETER,
+  type PodObservations,
+} from '../../../../src/kube/api/observations.ts'
 import type { KubeTransport } from '../../../../src/kube/client/transport.ts'
 import { READY } from './app.ts'
 import { clientOf, NODE, NOW, stored } from './client.ts'

@@ -1,8 +1,16 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { bytesToLatin1, compareBytes, seededRandom, SILENT_LOG } from '../../../../src/base/index.ts'
-import { compactParts, type CompactableLevelDb } from '../../../../src/store/member/disk/level/compaction.ts'
+import {
+  bytesToLatin1,
+  compareBytes,
+  seededRandom,
+  SILENT_LOG,
+} from '../../../../src/base/index.ts'
+import {
+  compactParts,
+  type CompactableLevelDb,
+} from '../../../../src/store/member/disk/level/compaction.ts'
 import { createLevelDisk } from '../../../../src/store/member/disk/level/level-disk.ts'
 import { seedsOf } from '../../../harness/seeds.ts'
 import { newFolder, NO_VALUE_FILES } from './disk-kinds.ts'

@@ -15,11 +15,13 @@ import { levelError } from '../../../../src/store/member/disk/level/errors.ts'
 import { checkLevelWal } from '../../../../src/store/member/disk/level/wal-check.ts'
 import { readCut } from '../../../../src/store/member/disk/cut-marker.ts'
 import { openStateStore } from '../../../../src/store/member/disk/checksummed-store.ts'
-import { inspectWal, openRaftLog, tableFault } from '../../../../src/store/raft/log/index.ts'
+import { openRaftLog } from '../../../../src/store/raft/log/index.ts'
 import { freshSeed } from '../../../harness/seeds.ts'
 import { LevelFactory, newFolder, NO_VALUE_FILES, warningLog } from './disk-kinds.ts'
 import { fragment, leftBehind, prefixOf, walBatch, withWal } from './wal-fixture.ts'
 import type { LeftBehind } from './wal-fixture.ts'
+import { tableFault } from '../../../../src/store/member/disk/level/format/table.ts'
+import { inspectWal } from '../../../../src/store/member/disk/level/format/wal.ts'
 
 const seed = freshSeed()
 const ADVICE = /delete the data directory of this member/

@@ -1,6 +1,10 @@
 import t, { test } from 'tap'
 import { aroundStore, seededRandom } from '../../../../src/base/index.ts'
-import type { MemberDataDisk, DiskScanOptions, OrderedKeyValueDb } from '../../../../src/base/index.ts'
+import type {
+  MemberDataDisk,
+  DiskScanOptions,
+  OrderedKeyValueDb,
+} from '../../../../src/base/index.ts'
 import { freshSeed } from '../../../harness/seeds.ts'
 import { diskChecks } from './contract.ts'
 import type { DiskFactory } from './contract.ts'

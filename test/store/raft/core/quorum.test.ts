@@ -8,7 +8,11 @@ import {
   windowFull,
   windowReset,
 } from '../../../../src/store/raft/core/inflights.ts'
-import { quorumValue, voteResult, type VoterAnswer } from '../../../../src/store/raft/core/quorum.ts'
+import {
+  quorumValue,
+  voteResult,
+  type VoterAnswer,
+} from '../../../../src/store/raft/core/quorum.ts'
 import { runRandom, SEED } from './seed.ts'
 
 const BALLOTS = ['granted', 'unsure', 'refused'] as const

@@ -1,4 +1,9 @@
-import type { ConfChange, ConfChangeStep, MemberId, Message } from '../../../../src/store/raft/core/index.ts'
+import type {
+  ConfChange,
+  ConfChangeStep,
+  MemberId,
+  Message,
+} from '../../../../src/store/raft/core/index.ts'
 import { RaftWorld, type Member, type Settings } from './raft-world.ts'
 import { renderEntry, renderMessage, renderProgress, renderStatus } from './render.ts'
 

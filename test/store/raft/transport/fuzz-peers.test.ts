@@ -9,7 +9,12 @@ import {
 } from '../../../../src/base/index.ts'
 import { unpackRecords } from '../../../../src/store/member/disk/snapshot-chunks.ts'
 import { realClock } from '../../../../src/os/index.ts'
-import { createRaft, LostLogError, type Raft, type Ready } from '../../../../src/store/raft/core/index.ts'
+import {
+  createRaft,
+  LostLogError,
+  type Raft,
+  type Ready,
+} from '../../../../src/store/raft/core/index.ts'
 import {
   createPeerTransport,
   type PeerTransportHandlers,

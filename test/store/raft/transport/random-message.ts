@@ -1,5 +1,10 @@
 import type { Random } from '../../../../src/base/index.ts'
-import type { ConfChange, Entry, Message, RaftProposal } from '../../../../src/store/raft/core/index.ts'
+import type {
+  ConfChange,
+  Entry,
+  Message,
+  RaftProposal,
+} from '../../../../src/store/raft/core/index.ts'
 
 /** What the messages of a {@link MessageMaker} name. */
 export interface MessageNumbers {

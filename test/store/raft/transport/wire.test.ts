@@ -15,8 +15,15 @@ import {
   encodeFrame,
   unpackMessages,
 } from '../../../../src/store/raft/transport/peer-envelope.ts'
-import { decodeMessage, encodeMessage, toWire } from '../../../../src/store/raft/transport/raft-wire.ts'
-import { decodeSnapshot, encodeSnapshot } from '../../../../src/store/raft/transport/snapshot-stream.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  toWire,
+} from '../../../../src/store/raft/transport/raft-wire.ts'
+import {
+  decodeSnapshot,
+  encodeSnapshot,
+} from '../../../../src/store/raft/transport/snapshot-stream.ts'
 import { freshSeed } from '../../../harness/seeds.ts'
 import { MessageMaker, packMessages } from './random-message.ts'
 

@@ -1,6 +1,10 @@
 import { createHash } from 'node:crypto'
 import { bytesToLatin1, latin1ToBytes, type Random } from '../../../../src/base/index.ts'
-import { BoltWriter, type BoltReader, type BoltSource } from '../../../../src/store/snapshot/bolt/index.ts'
+import {
+  BoltWriter,
+  type BoltReader,
+  type BoltSource,
+} from '../../../../src/store/snapshot/bolt/index.ts'
 
 /** Items by their keys as latin1, by the name of their bucket. */
 export type Database = ReadonlyMap<string, ReadonlyMap<string, Uint8Array>>

@@ -4,7 +4,12 @@ import {
   type StateMachine,
 } from '../../../../src/store/state/apply/index.ts'
 import { bytesToLatin1, latin1ToBytes } from '../../../../src/base/index.ts'
-import { DEAD_PREFIX, range, readHistory, RECORD_PREFIX } from '../../../../src/store/state/mvcc/index.ts'
+import {
+  DEAD_PREFIX,
+  range,
+  readHistory,
+  RECORD_PREFIX,
+} from '../../../../src/store/state/mvcc/index.ts'
 import { EncodedMessage } from '../../../../src/proto/index.ts'
 import { MemoryBackend } from '../mvcc/memory-world.ts'
 import { allKeys, kvText, plainKv } from '../mvcc/requests.ts'

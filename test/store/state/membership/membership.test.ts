@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto'
 import { test } from 'tap'
-import { bytesToLatin1, latin1ToBytes, seededRandom, type Random } from '../../../../src/base/index.ts'
+import {
+  bytesToLatin1,
+  latin1ToBytes,
+  seededRandom,
+  type Random,
+} from '../../../../src/base/index.ts'
 import {
   checkOwnMember,
   checkReconfiguration,

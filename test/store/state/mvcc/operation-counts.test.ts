@@ -1,5 +1,10 @@
 import { test } from 'tap'
-import { range, PagedRangeReader, readTxn, type MvccStore } from '../../../../src/store/state/mvcc/index.ts'
+import {
+  range,
+  PagedRangeReader,
+  readTxn,
+  type MvccStore,
+} from '../../../../src/store/state/mvcc/index.ts'
 import { CompareTarget } from '../../../../src/proto/generated/messages.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
 import { allKeys, compareOf, deleteOf, op, putOf, rangeOf, txnOf } from './requests.ts'

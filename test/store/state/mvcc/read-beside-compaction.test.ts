@@ -1,5 +1,9 @@
 import { test } from 'tap'
-import { KeyOrderRangeScan, WatchHub, type MvccStore } from '../../../../src/store/state/mvcc/index.ts'
+import {
+  KeyOrderRangeScan,
+  WatchHub,
+  type MvccStore,
+} from '../../../../src/store/state/mvcc/index.ts'
 import { MemoryBackend, restoredStore } from './memory-world.ts'
 import { allKeys } from './requests.ts'
 import { ALL, EVERYTHING, ListSink, put, write } from './watch-fixture.ts'

@@ -1,4 +1,8 @@
-import { bytesToLatin1, latin1ToBytes, type StateMachineBackend } from '../../../../src/base/index.ts'
+import {
+  bytesToLatin1,
+  latin1ToBytes,
+  type StateMachineBackend,
+} from '../../../../src/base/index.ts'
 import {
   createStore,
   keySpan,

@@ -1,6 +1,10 @@
 import { test } from 'tap'
 import { seededRandom } from '../../../../src/base/index.ts'
-import type { MvccKeySpan, WatchBatch, WatchBatchSink } from '../../../../src/store/state/mvcc/index.ts'
+import type {
+  MvccKeySpan,
+  WatchBatch,
+  WatchBatchSink,
+} from '../../../../src/store/state/mvcc/index.ts'
 import { SpanTree } from '../../../../src/store/state/mvcc/watch/span-tree.ts'
 import { seedsOf } from '../../../harness/seeds.ts'
 import {

@@ -1,5 +1,4 @@
 import {
-  PROOF_AGE_MS_MAX,
   protectionOf,
   type ClaimBackupProtection,
 } from '../../../../kube/api/backups/protection.ts'
@@ -19,6 +18,7 @@ import type { VolumePlacement } from '../../../../kube/api/objects/volume-placem
 import { classNameOf } from '../../../../kube/api/objects/volumes.ts'
 import { durationText } from '../../kit/format.ts'
 import type { DisplayStatus } from './status.ts'
+import { PROOF_AGE_MS_MAX } from '../../../../base/backups/proof-age.ts'
 
 /** A claim with its volume, or either of them alone. */
 export interface ClaimVolumeRow {

@@ -1,11 +1,17 @@
 // Moves a plain folder with rsync.
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { hasCode, replaceFile, runProgram, textOrEmpty } from '../../../../os/index.ts'
+import {
+  hasCode,
+  replaceFile,
+  runProgram,
+  textOrEmpty,
+  removeFolders,
+  roomForCopy,
+} from '../../../../os/index.ts'
 import type { VolumeEpochLineage } from '../../../api/objects/volume-version.ts'
 import { usedBytes } from '../copying.ts'
-import { removeFolders } from '../folder-store.ts'
-import { megabytes, roomForCopy } from '../room.ts'
+import { megabytes } from '../room.ts'
 import { factsFor } from '../versions.ts'
 import { assertInstalled, receiveBy, sendBy } from './copier.ts'
 import { VolumeEngineBase } from './stored-files.ts'

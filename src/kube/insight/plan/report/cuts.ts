@@ -4,10 +4,7 @@ import { NetworkPolicy } from '../../../api/generated/networking.ts'
 import { isActive, podIpsOf } from '../../../api/objects/pods.ts'
 import { hasLabels } from '../../../api/objects/selectors.ts'
 import { permits } from '../../../network/policy/grants.ts'
-import type {
-  NetworkPolicyGrants,
-  PodNetworkPolicyRules,
-} from '../../../network/policy/model.ts'
+import type { NetworkPolicyGrants, PodNetworkPolicyRules } from '../../../network/policy/model.ts'
 import { podRulesOf } from '../../../network/policy/pod-rules.ts'
 import { anywhere } from '../../../network/policy/ranges.ts'
 import { refText, type PredictedConnectivityLoss, type PlanObjectRef } from '../model/index.ts'

@@ -1,12 +1,6 @@
 import type { Clock } from '../../../../base/index.ts'
 import { HorizontalPodAutoscaler } from '../../../api/generated/autoscaling.ts'
-import {
-  Namespace,
-  Node,
-  PersistentVolume,
-  Pod,
-  Service,
-} from '../../../api/generated/core.ts'
+import { Namespace, Node, PersistentVolume, Pod, Service } from '../../../api/generated/core.ts'
 import { NetworkPolicy } from '../../../api/generated/networking.ts'
 import { objectsOf, textIn } from '../../../api/json.ts'
 import { keyOf, type KubeObject, type Resource } from '../../../api/objects/resource.ts'

@@ -3,11 +3,7 @@ import { Node, PersistentVolume, type Pod } from '../../../api/generated/core.ts
 import { nodeOfVolume, VOLUME_MARKS } from '../../../api/objects/local-volumes.ts'
 import { controllerOf } from '../../../api/objects/owners.ts'
 import { isActive } from '../../../api/objects/pods.ts'
-import {
-  addAmounts,
-  allocatableOf,
-  type ResourceAmounts,
-} from '../../../api/objects/requests.ts'
+import { addAmounts, allocatableOf, type ResourceAmounts } from '../../../api/objects/requests.ts'
 import { lackingResources, podRequests } from '../../../api/objects/requests.ts'
 import { fitsNodeAffinity } from '../../../api/objects/selectors.ts'
 import { untoleratedTaints } from '../../../api/objects/taints.ts'

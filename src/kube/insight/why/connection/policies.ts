@@ -6,10 +6,7 @@ import { NetworkPolicy } from '../../../api/generated/networking.ts'
 import { podIpsOf } from '../../../api/objects/pods.ts'
 import { keyOf } from '../../../api/objects/resource.ts'
 import { permits, type ConnectionFirstPacket } from '../../../network/policy/grants.ts'
-import type {
-  NetworkPolicyDirection,
-  NetworkPolicyGrants,
-} from '../../../network/policy/model.ts'
+import type { NetworkPolicyDirection, NetworkPolicyGrants } from '../../../network/policy/model.ts'
 import { podRulesOf } from '../../../network/policy/pod-rules.ts'
 import { parseClusterCidr } from '../../../network/subnets.ts'
 import { noting, patch, type SuggestedShellCommand } from '../commands.ts'

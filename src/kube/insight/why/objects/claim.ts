@@ -1,8 +1,4 @@
-import {
-  PersistentVolume,
-  PersistentVolumeClaim,
-  type Pod,
-} from '../../../api/generated/core.ts'
+import { PersistentVolume, PersistentVolumeClaim, type Pod } from '../../../api/generated/core.ts'
 import { StorageClass } from '../../../api/generated/storage.ts'
 import { isDeleting, keyOf } from '../../../api/objects/resource.ts'
 import { selectorMatches } from '../../../api/objects/selectors.ts'

@@ -1,8 +1,4 @@
-import {
-  HelmChart,
-  JOB_NAMESPACE,
-  type HelmChartConfig,
-} from '../../../addons/helm/resources.ts'
+import { HelmChart, JOB_NAMESPACE, type HelmChartConfig } from '../../../addons/helm/resources.ts'
 import { Job } from '../../../api/generated/batch.ts'
 import { conditionOf } from '../../../api/objects/conditions.ts'
 import { kubectl, on } from '../commands.ts'

@@ -2,11 +2,7 @@
 import { CONTROLLER_NAME, INGRESS_PROXY } from '../../../addons/ingress/names.ts'
 import { PROXY_LABEL, PROXY_NAMESPACE } from '../../../addons/ingress/names.ts'
 import { Pod, Service, type ServicePort } from '../../../api/generated/core.ts'
-import {
-  IngressClass,
-  NetworkPolicy,
-  type Ingress,
-} from '../../../api/generated/networking.ts'
+import { IngressClass, NetworkPolicy, type Ingress } from '../../../api/generated/networking.ts'
 import { isReady } from '../../../api/objects/pods.ts'
 import { isStop } from '../connection/flow.ts'
 import { policyPassage } from '../connection/policies.ts'

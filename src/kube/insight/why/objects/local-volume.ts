@@ -18,12 +18,12 @@ import {
 import { fullVolumesOf } from '../../../api/objects/reports/disk-space.ts'
 import type { KubeObject } from '../../../api/objects/resource.ts'
 import { claimNamesOf } from '../../../api/objects/volumes.ts'
-import type { HealthFinding } from '../../../health/finding.ts'
 import { lostPoolOf } from '../../../health/nodes.ts'
 import { fullnessOf, holdOf, lostWritesOf } from '../../../health/volumes.ts'
 import { on } from '../commands.ts'
 import { eventsOf, type DiagnosisClusterView } from '../evidence.ts'
 import { findingOf, nameOf, via, worstOf, type TracedFinding } from '../finding.ts'
+import type { HealthFinding } from '../../../../base/health/finding.ts'
 
 const KILLED = 137
 /** The API has both times in whole seconds. */

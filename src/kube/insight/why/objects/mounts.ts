@@ -1,10 +1,5 @@
 // What a container has mounted at a path.
-import {
-  ConfigMap,
-  Secret,
-  type Volume,
-  type VolumeMount,
-} from '../../../api/generated/core.ts'
+import { ConfigMap, Secret, type Volume, type VolumeMount } from '../../../api/generated/core.ts'
 import type { DiagnosisClusterView } from '../evidence.ts'
 import { findingOf, type TracedFinding } from '../finding.ts'
 import { keysOf, volumeOf } from '../fields.ts'

@@ -1,10 +1,5 @@
 // Why a pod has no node. The scheduler's own filters judge the nodes as they are now.
-import {
-  Node,
-  PersistentVolume,
-  PersistentVolumeClaim,
-  Pod,
-} from '../../../api/generated/core.ts'
+import { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/generated/core.ts'
 import { CSINode } from '../../../api/generated/storage.ts'
 import { conditionOf } from '../../../api/objects/conditions.ts'
 import { isTerminal } from '../../../api/objects/pods.ts'

@@ -5,11 +5,7 @@ import { NetworkPolicy, type NetworkPolicyPort } from '../../../api/generated/ne
 import { isNodeDns } from '../../../api/objects/cluster-dns.ts'
 import { isActive, isReady } from '../../../api/objects/pods.ts'
 import { keyOf } from '../../../api/objects/resource.ts'
-import {
-  hasLabels,
-  selectorMatches,
-  type ObjectLabels,
-} from '../../../api/objects/selectors.ts'
+import { hasLabels, selectorMatches, type ObjectLabels } from '../../../api/objects/selectors.ts'
 import { serviceKeysOf, targetsOf } from '../../../network/proxy/service-ports.ts'
 import { kubectl, on } from '../commands.ts'
 import { eventsOf, firstOf, oncePerList, type DiagnosisClusterView } from '../evidence.ts'

@@ -2,11 +2,7 @@ import { Secret } from '../../../api/generated/core.ts'
 import { textIn } from '../../../api/json.ts'
 import type { KubeObject, StoredMeta } from '../../../api/objects/resource.ts'
 import { ApiRefusal } from '../../../client/api-client.ts'
-import {
-  collectionPath,
-  selectionByName,
-  type KubeClient,
-} from '../../../client/kube-client.ts'
+import { collectionPath, selectionByName, type KubeClient } from '../../../client/kube-client.ts'
 
 const PATIENCE_MS = 30_000
 

@@ -5,12 +5,7 @@ import { Node, type Pod } from '../../../api/generated/core.ts'
 import { StorageClass } from '../../../api/generated/storage.ts'
 import { MEMBER_LABEL } from '../../../api/objects/credentials/machines.ts'
 import { LOCAL_DRIVER } from '../../../api/objects/local-volumes.ts'
-import {
-  K3S_SOCKET,
-  LOCAL_PATH,
-  RUNTIME_SOCKETS,
-  TRAEFIK_CHART,
-} from '../../../api/objects/k3s.ts'
+import { K3S_SOCKET, LOCAL_PATH, RUNTIME_SOCKETS, TRAEFIK_CHART } from '../../../api/objects/k3s.ts'
 import { create, kubectl, noting } from '../commands.ts'
 import type { DiagnosisClusterView } from '../evidence.ts'
 import { findingOf, type TracedFinding } from '../finding.ts'

@@ -1,7 +1,9 @@
 import type { ScrubbedFile } from '../../../../base/index.ts'
-import { inspectWal, isSound, tableFault, type LevelDbLiveFiles } from '../../../raft/log/index.ts'
 import { readIfReadable, readIfThere } from './files.ts'
 import { damage, pathOf, readManifest } from './tables.ts'
+import type { LevelDbLiveFiles } from './format/manifest.ts'
+import { tableFault } from './format/table.ts'
+import { inspectWal, isSound } from './format/wal.ts'
 
 /**
  * Checks the files of a LevelDB directory that is open, see `OrderedKeyValueDb.scrubFiles`. All

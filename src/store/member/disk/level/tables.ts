@@ -8,17 +8,11 @@ import {
   equalBytes,
   type DiskRecordVisitor,
 } from '../../../../base/index.ts'
-import {
-  compareWrites,
-  DAMAGE_ADVICE,
-  liveFiles,
-  tableFault,
-  tableWrites,
-  walWrites,
-  type LevelDbLiveFiles,
-  type LevelDbWriteRecord,
-} from '../../../raft/log/index.ts'
+import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
 import { readIfThere, walFiles } from './files.ts'
+import { liveFiles, type LevelDbLiveFiles } from './format/manifest.ts'
+import { tableFault, tableWrites } from './format/table.ts'
+import { compareWrites, walWrites, type LevelDbWriteRecord } from './format/write.ts'
 
 /** The merge yields to the event loop this often. A visit may read a value from a file. */
 const SLICE_MS = 2

@@ -1,8 +1,8 @@
 import { DiskError } from '../../../../base/index.ts'
-import { DAMAGE_ADVICE, inspectWal } from '../../../raft/log/index.ts'
-import type { WalFileSummary } from '../../../raft/log/index.ts'
+import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
 import type { TornWalTail } from '../values/open-values.ts'
 import { namesIn, readIfThere, walFiles } from './files.ts'
+import { inspectWal, type WalFileSummary } from './format/wal.ts'
 
 /**
  * Checks a LevelDB directory, before it is opened, for damage that LevelDB ignores: it skips

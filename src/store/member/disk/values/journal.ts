@@ -5,8 +5,8 @@ import {
   writeUint32,
   type DiskWrite,
 } from '../../../../base/index.ts'
-import type { TornBatchKind } from '../../../raft/log/index.ts'
 import { lengthOf, POINTER_BYTES } from './pointer.ts'
+import type { TornBatchKind } from '../level/format/wal.ts'
 
 // A journal file is a sequence of frames, one per batch:
 //

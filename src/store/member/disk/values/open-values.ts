@@ -1,6 +1,6 @@
 import { bytesToLatin1, DiskError, showRecords } from '../../../../base/index.ts'
 import type { OrderedKeyValueDb, DiskRecordVisitor } from '../../../../base/index.ts'
-import { DAMAGE_ADVICE, type TornBatchKind } from '../../../raft/log/index.ts'
+import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
 import { ValueFileUsageTracker } from './file-usage.ts'
 import { CURSOR_KEY, cursorWrite, decodeCursor, NO_FRAMES, readFrames } from './journal.ts'
 import { replayOffset, type JournalReplay } from './journal.ts'
@@ -9,6 +9,7 @@ import { createReadAhead } from './read-ahead.ts'
 import type { ValueFolder, ValueLimits } from './value-folder.ts'
 import { ValueFileStore } from './value-file-store.ts'
 import type { ValueFileStoreParts } from './value-writer.ts'
+import type { TornBatchKind } from '../level/format/wal.ts'
 
 /** Values up to this size are visited in one reused buffer. */
 const SCRATCH_BYTES = 256 * 1024

@@ -1,4 +1,8 @@
-import { bytesToLatin1, SortedKeySequence, type StateMachineBackend } from '../../../../base/index.ts'
+import {
+  bytesToLatin1,
+  SortedKeySequence,
+  type StateMachineBackend,
+} from '../../../../base/index.ts'
 import type { KeyValue } from '../../../../proto/generated/messages.ts'
 import { markRestored, type HistoryRevisionBounds } from './compaction.ts'
 import { MvccError } from '../errors.ts'

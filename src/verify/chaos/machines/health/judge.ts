@@ -1,11 +1,7 @@
 // What `status` must say of each fault, and when the views of health agree. Pure.
-import {
-  identityOf,
-  isFault,
-  NOT_CHECKED,
-  type HealthFinding,
-} from '../../../../kube/health/finding.ts'
+import { isFault } from '../../../../kube/health/finding.ts'
 import type { MachineFault } from '../schedule.ts'
+import { NOT_CHECKED, type HealthFinding, identityOf } from '../../../../base/health/finding.ts'
 
 const CUT_OFF = ['MemberSilent', 'NodeSilent']
 

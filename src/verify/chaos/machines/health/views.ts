@@ -3,11 +3,12 @@ import { text } from 'node:stream/consumers'
 import type { WhyReport } from '../../../../kube/insight/why/index.ts'
 import type { ApiServerConnectionConfig } from '../../../../kube/client/access.ts'
 import { httpTransport } from '../../../../kube/client/http/http-transport.ts'
-import { isFault, type HealthFinding } from '../../../../kube/health/finding.ts'
+import { isFault } from '../../../../kube/health/finding.ts'
 import { MAIN } from '../../../../os/program/program-path.ts'
 import { DISK, type ChaosHost } from '../host.ts'
 import { consoleSurvey } from './console.ts'
 import type { DisplayedFinding, HealthViewFindings } from './judge.ts'
+import type { HealthFinding } from '../../../../base/health/finding.ts'
 
 const SCRAPE_MS = 4000
 const SERIES =

@@ -6,7 +6,10 @@ import { planClaims, pointsIn } from '../../../../machines/restores/claims/names
 import { openInPlace, openNew, withFiles } from '../../../../machines/restores/claims/perform.ts'
 import { planLines, type ClaimRestorePlan } from '../../../../machines/restores/claims/plan.ts'
 import type { RestorePoint } from '../../../../machines/restores/claims/points.ts'
-import type { OpenedVolumeBackups, RestoreCommandDeps } from '../../../../machines/restores/claims/session.ts'
+import type {
+  OpenedVolumeBackups,
+  RestoreCommandDeps,
+} from '../../../../machines/restores/claims/session.ts'
 import { surveyClaim } from '../../../../machines/restores/claims/survey.ts'
 import { restoreListed } from '../../../../machines/restores/volumes/restore.ts'
 import { readVolumes } from '../../../../machines/volumes/move.ts'

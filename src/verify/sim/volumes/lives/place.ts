@@ -7,11 +7,11 @@ import { keyOf } from '../../../../kube/api/objects/resource.ts'
 import {
   judgePassword,
   planPasswordChange,
-} from '../../../../store/backup/jobs/password-rules.ts'
+} from '../../../../store/backup/password/password-rules.ts'
 import type {
   ResticKeyOwner,
   ResticKeyIdsByPassword,
-} from '../../../../store/backup/jobs/password-rules.ts'
+} from '../../../../store/backup/password/password-rules.ts'
 import {
   expiredSnapshots,
   type ResticRepositoryContents,
