@@ -87,7 +87,7 @@ export class RestoreJudge {
       this.restores += 1
       return (['revision', 'keys', 'records'] as const)
         .filter((part) => wanted[part] !== undefined && wanted[part] !== restored[part])
-        .map((part) => `${what} has other ${part}:\n${restored[part]}\nand not\n${wanted[part]}`)
+        .map((part) => `${what} has other ${part}:\n${difference(restored[part], wanted[part])}`)
     } catch (error) {
       return [`${what} fails: ${errorText(error)}`]
     }
@@ -134,6 +134,16 @@ export async function restoredState(
   const blobs: Uint8Array[] = []
   for await (const { blob } of writeSnapshot(addItems, clock)) blobs.push(blob)
   return stateOfSnapshot(readerOf(Buffer.concat(blobs)))
+}
+
+/** The lines that only one of the two has. */
+function difference(restored: string | number, wanted: string | number = ''): string {
+  const inRestore = new Set(String(restored).split('\n'))
+  const inStore = new Set(String(wanted).split('\n'))
+  return [
+    ...Array.from(inStore.difference(inRestore), (line) => `  only in the store: ${line}`),
+    ...Array.from(inRestore.difference(inStore), (line) => `  only in the restore: ${line}`),
+  ].join('\n')
 }
 
 function readerOf(file: Buffer): EtcdDatabaseReader {
