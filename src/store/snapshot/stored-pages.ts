@@ -20,6 +20,8 @@ export async function* storedPages(
         yield { key, value, marks: own ? mark?.[1] : undefined }
       }
     }
+    // A scan reports missing records only at its end. This one also covers the pages of stamps.
+    while (mark !== undefined) mark = await nextOf(marks)
   } finally {
     await marks.return()
   }

@@ -47,9 +47,11 @@ export async function openStateStore(
   throw damaged(path, 'records are missing')
 }
 
-/** The sum of each record, by its key, and of all of them. */
+/** The sum of each record, by its key, and their totals. */
 class RecordChecksums {
   readonly #sums = new Map<string, number>()
+  /** The total of the records whose keys begin with each byte. */
+  readonly prefixTotals = new Uint32Array(256)
   total = 0
 
   of(key: Uint8Array): number | undefined {
@@ -62,7 +64,10 @@ class RecordChecksums {
     const before = this.#sums.get(name) ?? 0
     if (sum === undefined) this.#sums.delete(name)
     else this.#sums.set(name, sum)
-    this.total = (this.total - before + (sum ?? 0)) >>> 0
+    const change = (sum ?? 0) - before
+    const prefix = key[0] ?? 0
+    this.prefixTotals[prefix] = (this.prefixTotals[prefix] ?? 0) + change
+    this.total = (this.total + change) >>> 0
   }
 }
 
@@ -123,12 +128,16 @@ export class ChecksummedStore implements OrderedKeyValueDb {
     return scanFrom(this.#store, this.#path, range)
   }
 
+  /**
+   * A view feeds another member or a backup, so its scans also detect missing and outdated records:
+   * one that covers whole first bytes of keys throws at its end. Must not be called while a batch
+   * is in flight.
+   */
   snapshot(): DiskStoreReadView {
     const pinned = this.#store.snapshot()
+    const totals = this.#sums.prefixTotals.slice()
     return {
-      // A full scan feeds another member, so it must also detect missing records.
-      scan: (range) =>
-        isAll(range) ? scanAll(pinned, this.#path) : scanFrom(pinned, this.#path, range),
+      scan: (range) => scanFrom(pinned, this.#path, range, rangeTotal(totals, range)),
       close: () => pinned.close(),
     }
   }
@@ -166,33 +175,28 @@ export class ChecksummedStore implements OrderedKeyValueDb {
 
 type ChecksummedReader = Pick<OrderedKeyValueDb, 'scan'>
 
+/** Throws at the end if the sums of the records do not add up to `expected`. */
 async function* scanFrom(
   reads: ChecksummedReader,
   path: string,
   range: DiskScanOptions,
+  expected?: number,
 ): ChecksummedScan {
-  for await (const slice of reads.scan(range)) {
-    const records = slice.filter(isRecord)
-    yield records.map(([key, stored]) => [key, checked(path, key, stored)] as const)
-  }
-}
-
-/** All records. Throws at the end when some are missing. */
-async function* scanAll(reads: ChecksummedReader, path: string): ChecksummedScan {
-  let expected = 0
   let total = 0
-  for await (const slice of reads.scan({})) {
-    yield slice.filter(isRecord).map(([key, value]) => [key, checked(path, key, value)] as const)
-    for (const [key, value] of slice) {
-      if (equalBytes(key, TOTAL_KEY)) expected = readSum(value, 0)
-      else total = (total + readSum(value, value.length - SUM_BYTES)) >>> 0
-    }
+  for await (const slice of reads.scan(range)) {
+    yield slice.filter(isRecord).map(([key, stored]) => {
+      const value = checked(path, key, stored)
+      total = (total + readSum(stored, value.length)) >>> 0
+      return [key, value] as const
+    })
   }
-  if (expected !== total) throw damaged(path, 'records are missing')
+  if (expected !== undefined && total !== expected) throw damaged(path, 'records are missing')
 }
 
-function isAll({ gte, limit, lt }: DiskScanOptions): boolean {
-  return gte === undefined && lt === undefined && limit === undefined
+/** The total of a range's records; undefined if it has only some of the keys with a first byte. */
+function rangeTotal(totals: Uint32Array, { gte, limit, lt }: DiskScanOptions): number | undefined {
+  if (limit !== undefined || [gte, lt].some((key) => key && key.length !== 1)) return undefined
+  return totals.subarray(gte?.[0], lt?.[0]).reduce((sum, total) => (sum + total) >>> 0, 0)
 }
 
 function isRecord([key]: readonly [Uint8Array, Uint8Array]): boolean {
