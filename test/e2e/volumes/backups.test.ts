@@ -188,7 +188,7 @@ void test('a volume backup is skipped and counts as failed while an earlier one 
   const volumes = new ScheduledVolumeBackups(api, context as never, runJob as never)
   const leading = new AbortController()
   const save = (file: string, { signal } = new AbortController()) =>
-    volumes.taken(file, { clusterId: '1' }, signal)
+    volumes.taken(file, { clusterId: '1', identity: undefined }, signal)
   save('first', leading)
   save('second')
   leading.abort()
