@@ -1,7 +1,7 @@
 import { assert } from './assert.ts'
 
-/** Receives the outcome of a {@link SyncListenerPromise}. Exactly one method is called, once. */
-export interface SyncPromiseListener<Value> {
+/** Receives the outcome of a {@link Later}. Exactly one method is called, once. */
+export interface LaterListener<Value> {
   onValue(value: Value): void
   onError(error: unknown): void
 }
@@ -10,14 +10,14 @@ export interface SyncPromiseListener<Value> {
  * A lightweight promise with one listener, which is called synchronously on settlement and must not
  * throw. This saves a microtask and two allocations. Code off the hot path can await it instead.
  */
-export class SyncListenerPromise<Value> implements PromiseLike<Value> {
-  #listener: SyncPromiseListener<Value> | undefined = undefined
+export class Later<Value> implements PromiseLike<Value> {
+  #listener: LaterListener<Value> | undefined = undefined
   /** Replays an outcome that arrived before the listener. */
-  #early: ((listener: SyncPromiseListener<Value>) => void) | undefined = undefined
+  #early: ((listener: LaterListener<Value>) => void) | undefined = undefined
 
   /** Creates an already failed value. */
-  static failed<Value>(error: unknown): SyncListenerPromise<Value> {
-    const later = new SyncListenerPromise<Value>()
+  static failed<Value>(error: unknown): Later<Value> {
+    const later = new Later<Value>()
     later.fail(error)
     return later
   }
@@ -37,7 +37,7 @@ export class SyncListenerPromise<Value> implements PromiseLike<Value> {
   }
 
   /** Sets the listener, and calls it at once if the outcome is known. */
-  listen(listener: SyncPromiseListener<Value>): void {
+  listen(listener: LaterListener<Value>): void {
     assert(this.#listener === undefined, 'a later value has one listener')
     this.#listener = listener
     this.#early?.(listener)
@@ -50,15 +50,15 @@ export class SyncListenerPromise<Value> implements PromiseLike<Value> {
   map<Other, Given extends readonly unknown[]>(
     turn: (value: Value, ...given: Given) => Other,
     ...given: Given
-  ): SyncListenerPromise<Other> {
-    const turned = new MappedSyncPromise(turn, given)
+  ): Later<Other> {
+    const turned = new MappedLater(turn, given)
     this.listen(turned)
     return turned
   }
 
   /** Calls `onEnd` with either outcome, which it then passes on. */
-  finally(onEnd: () => void): SyncListenerPromise<Value> {
-    const after = new SyncListenerPromise<Value>()
+  finally(onEnd: () => void): Later<Value> {
+    const after = new Later<Value>()
     const onValue = (value: Value): void => {
       onEnd()
       after.settle(value)
@@ -83,9 +83,9 @@ export class SyncListenerPromise<Value> implements PromiseLike<Value> {
   }
 }
 
-class MappedSyncPromise<From, To, Given extends readonly unknown[]>
-  extends SyncListenerPromise<To>
-  implements SyncPromiseListener<From>
+class MappedLater<From, To, Given extends readonly unknown[]>
+  extends Later<To>
+  implements LaterListener<From>
 {
   readonly #turn: (value: From, ...given: Given) => To
   readonly #given: Given
@@ -113,10 +113,10 @@ class MappedSyncPromise<From, To, Given extends readonly unknown[]>
 
 /** Passes the outcome of a value, promise or Later to `listener`, synchronously if possible. */
 export function tell<Value>(
-  answer: Value | Promise<Value> | SyncListenerPromise<Value>,
-  listener: SyncPromiseListener<Value>,
+  answer: Value | Promise<Value> | Later<Value>,
+  listener: LaterListener<Value>,
 ): void {
-  if (answer instanceof SyncListenerPromise) answer.listen(listener)
+  if (answer instanceof Later) answer.listen(listener)
   else if (answer instanceof Promise) {
     answer.then(
       (value) => listener.onValue(value),

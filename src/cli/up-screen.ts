@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util'
 import Table from 'cli-table3'
 import pc from 'picocolors'
 import { printable } from '../base/index.ts'
-import type { UpMemberView } from '../local/up/cluster-watcher.ts'
+import type { UpMemberView } from '../local/up/up-member-status-poller.ts'
 import type { UpKubernetesView, UpDisplay } from '../local/up/display.ts'
 import type { SmokeReport } from '../local/up/smoke-test.ts'
 

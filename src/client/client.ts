@@ -1,7 +1,7 @@
 import type { Random } from '../base/index.ts'
 import type { Encodable, Method } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
-import { AuthClient } from './cluster/auth.ts'
+import type { RetryingCaller, RequestOptions } from './calls/retrying-caller.ts'
+import { AuthClient } from './cluster/auth-client.ts'
 import {
   callCompact,
   callMembers,
@@ -11,7 +11,7 @@ import {
   type MemberStatus,
 } from './cluster/cluster.ts'
 import type { Keys } from './keys.ts'
-import { KeyNamespace } from './namespace.ts'
+import { KeyNamespace } from './key-namespace.ts'
 import { Membership } from './cluster/membership.ts'
 import { callGetAt, type GetAtOptions, type GetAtResult } from './past/get-at.ts'
 import { callHistory, type HistoryEntry, type HistoryOptions } from './past/history.ts'

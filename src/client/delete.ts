@@ -1,5 +1,5 @@
 import { method, type DeleteRangeRequest, type Init } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from './calls/retrying-caller.ts'
 import { KeyValue } from './key-value.ts'
 import { toSpan, type Keys } from './keys.ts'
 

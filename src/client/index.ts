@@ -1,7 +1,7 @@
 /**
  * client: a typed etcd v3 client, and the entry point of `import ... from 'keelson'`.
  *
- * The files at the top are etcd's calls on keys and leases. `namespace.ts` adds the recipes,
+ * The files at the top are etcd's calls on keys and leases. `key-namespace.ts` adds the recipes,
  * and `client.ts` the calls on the cluster.
  *
  * - calls/: selects endpoints, logs in, retries where that is safe, and ties calls to one store.
@@ -19,13 +19,13 @@
  */
 /// <reference types="node" preserve="true" />
 export type { StoreAncestor, StoreIdentity, StoreOrigin } from '../base/index.ts'
-export type { RequestOptions } from './calls/caller.ts'
+export type { RequestOptions } from './calls/retrying-caller.ts'
 export { Credentials, type Login } from './calls/credentials.ts'
-export type { OpenChannel } from './calls/endpoints.ts'
+export type { OpenChannel } from './calls/endpoint-selector.ts'
 export { UNHEALTHY } from './calls/verdict.ts'
 export type { WireCallOptions } from './calls/wire-call.ts'
 export { Client } from './client.ts'
-export type { AuthClient, KeyAccess, KeyPermission } from './cluster/auth.ts'
+export type { AuthClient, KeyAccess, KeyPermission } from './cluster/auth-client.ts'
 export type { MemberInfo, MemberStatus } from './cluster/cluster.ts'
 export type { MemberAddition, MembersChange, Membership } from './cluster/membership.ts'
 export type { SnapshotPiece } from './cluster/snapshot.ts'
@@ -38,7 +38,7 @@ export type { KeepAlive, KeepAliveEnd, KeepAliveOptions } from './keep-alive.ts'
 export type { GetOptions } from './key-calls.ts'
 export { KeyValue } from './key-value.ts'
 export { between, fromKey, isInSpan, prefix, type Bytes, type KeySpan, type Keys } from './keys.ts'
-export type { GrantedLease, LeaseClient, LeaseState } from './lease.ts'
+export type { GrantedLease, LeaseClient, LeaseState } from './lease-client.ts'
 export type { LiveChange, LiveCopy, LiveCopyOptions } from './live/live-copy.ts'
 export type { RegisterOptions, Registration } from './live/registration.ts'
 export type { ServiceEndpoint } from './live/service-endpoint.ts'
@@ -46,7 +46,7 @@ export { claim, observe, release, type Claim, type WonClaim } from './locks/clai
 export type { ElectOptions, Leadership } from './locks/election.ts'
 export { LockError, type LockErrorCode } from './locks/lock-error.ts'
 export type { HeldLock, LockOptions } from './locks/lock.ts'
-export type { KeyNamespace } from './namespace.ts'
+export type { KeyNamespace } from './key-namespace.ts'
 export { op, type Op, type OpResult } from './op.ts'
 export { pages, type PagesOptions } from './pages.ts'
 export * from './past/index.ts'
@@ -58,7 +58,7 @@ export type {
   RangeResult,
   RangeSortBy,
 } from './range.ts'
-export type { RevisionBatch, WatchEvent, WatchMessage } from './revision-batches.ts'
+export type { RevisionBatch, WatchEvent, WatchMessage } from './revision-batcher.ts'
 export type { Txn, TxnResult } from './txn.ts'
 export { ValueError, values, type ValueFormat } from './values/formats.ts'
 export { ConflictError, type Transaction } from './values/transaction.ts'

@@ -1,5 +1,5 @@
 import type { LeaseKeepAliveResponse } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from './calls/retrying-caller.ts'
 import { ClientError } from './error.ts'
 import { RENEWALS_PER_TTL } from './limits.ts'
 

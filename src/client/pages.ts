@@ -1,4 +1,4 @@
-import type { RequestOptions } from './calls/caller.ts'
+import type { RequestOptions } from './calls/retrying-caller.ts'
 import { ClientError, isCompacted } from './error.ts'
 import type { KeyValue } from './key-value.ts'
 import type { KeySpan } from './keys.ts'

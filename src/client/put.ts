@@ -1,5 +1,5 @@
 import { method, type Init, type PutRequest } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from './calls/retrying-caller.ts'
 import { checkedId } from './checks.ts'
 import { previousOf, type KeyValue } from './key-value.ts'
 import { toBytes, type Bytes } from './keys.ts'

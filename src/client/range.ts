@@ -6,7 +6,11 @@ import {
   type RangeRequest,
   type RangeResponse,
 } from '../proto/index.ts'
-import type { RetryingCaller, ClientCallRetrySpec, RequestOptions } from './calls/caller.ts'
+import type {
+  RetryingCaller,
+  ClientCallRetrySpec,
+  RequestOptions,
+} from './calls/retrying-caller.ts'
 import { KeyValue } from './key-value.ts'
 import { toSpan, type Keys } from './keys.ts'
 

@@ -1,5 +1,5 @@
 import { method, type Init, type TxnRequest } from '../proto/index.ts'
-import type { RetryingCaller, RequestOptions } from './calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from './calls/retrying-caller.ts'
 import { wrongType } from './checks.ts'
 import type { Condition } from './compare.ts'
 import { opResults, type Op, type OpResult } from './op.ts'

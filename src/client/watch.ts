@@ -8,13 +8,13 @@ import {
   type WatchResponse,
 } from '../proto/index.ts'
 import { RpcError, type ClientStream } from '../rpc/calls/index.ts'
-import type { RetryingCaller } from './calls/caller.ts'
+import type { RetryingCaller } from './calls/retrying-caller.ts'
 import { isOvertaken } from './calls/credentials.ts'
-import type { ClientEndpoint } from './calls/endpoints.ts'
+import type { ClientEndpoint } from './calls/endpoint-selector.ts'
 import { StoreBond } from './calls/store-bond.ts'
 import { ClientError, CompactedError } from './error.ts'
 import { toSpan, type Keys } from './keys.ts'
-import type { WatchMessage } from './revision-batches.ts'
+import type { WatchMessage } from './revision-batcher.ts'
 import { judge } from './calls/verdict.ts'
 import type { WatchReader } from './watch-reader.ts'
 

@@ -1,5 +1,5 @@
 import { DecodeError, EncodeError, type Codec, type Encodable } from '../proto/index.ts'
-import { EncodedReplyPieces } from './encoded-pieces.ts'
+import { EncodedPieces } from './encoded-pieces.ts'
 import type { RpcReply } from './handler.ts'
 import { requestPartsMax } from './limits.ts'
 import { RpcError } from './status.ts'
@@ -29,7 +29,7 @@ export function decodeRequest<T>(
 
 /** Encodes a reply into one buffer. Rejects with the errors of {@link encodeReply}. */
 export async function wholeReply<T>(codec: Codec<T>, reply: RpcReply<T>): Promise<Uint8Array> {
-  return reply instanceof EncodedReplyPieces ? reply.whole() : encodeReply(codec, reply)
+  return reply instanceof EncodedPieces ? reply.whole() : encodeReply(codec, reply)
 }
 
 /** Encodes a reply. Throws RpcError `Internal` on failure, as grpc-go does. */

@@ -3,29 +3,29 @@
  * form. They are iterated once and may be produced lazily. A consumer that stops early has aborted
  * the call.
  */
-export class EncodedReplyPieces<Res> {
+export class EncodedPieces<Res> {
   /** A phantom field that keeps the pieces of different message types apart. */
   declare readonly type?: Res
   /** Total bytes of all pieces. */
   readonly length: number
   readonly pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
-  constructor(length: number, pieces: EncodedReplyPieces<Res>['pieces']) {
+  constructor(length: number, pieces: EncodedPieces<Res>['pieces']) {
     this.length = length
     this.pieces = pieces
   }
 
   /** Wraps pieces that are already in memory. */
-  static of<Res>(pieces: readonly Uint8Array[]): EncodedReplyPieces<Res> {
-    return new EncodedReplyPieces(
+  static of<Res>(pieces: readonly Uint8Array[]): EncodedPieces<Res> {
+    return new EncodedPieces(
       pieces.reduce((sum, piece) => sum + piece.length, 0),
       pieces,
     )
   }
 
   /** The same pieces, with errors from producing them mapped through `refuse`. */
-  refusedBy(refuse: (error: unknown) => unknown): EncodedReplyPieces<Res> {
-    return new EncodedReplyPieces(this.length, refusing(this.pieces, refuse))
+  refusedBy(refuse: (error: unknown) => unknown): EncodedPieces<Res> {
+    return new EncodedPieces(this.length, refusing(this.pieces, refuse))
   }
 
   /** Concatenates the pieces. */
@@ -41,7 +41,7 @@ export class EncodedReplyPieces<Res> {
 }
 
 async function* refusing(
-  pieces: EncodedReplyPieces<unknown>['pieces'],
+  pieces: EncodedPieces<unknown>['pieces'],
   refuse: (error: unknown) => unknown,
 ): AsyncGenerator<Uint8Array, void, void> {
   try {

@@ -1,6 +1,6 @@
-import type { SyncListenerPromise } from '../base/index.ts'
+import type { Later } from '../base/index.ts'
 import type { Encodable, Services } from '../proto/generated/messages.ts'
-import type { EncodedReplyPieces } from './encoded-pieces.ts'
+import type { EncodedPieces } from './encoded-pieces.ts'
 
 /** The context that a handler receives with each call. */
 export interface RpcCallContext {
@@ -36,11 +36,11 @@ export interface ReplySink<Res> {
 }
 
 /** One reply, encoded or not. */
-export type RpcReply<Res> = Encodable<Res> | EncodedReplyPieces<Res>
+export type RpcReply<Res> = Encodable<Res> | EncodedPieces<Res>
 
 /** A reply that is available now or later. */
 export type RpcHandlerResult<Res> =
-  RpcReply<Res> | Promise<RpcReply<Res>> | SyncListenerPromise<RpcReply<Res>>
+  RpcReply<Res> | Promise<RpcReply<Res>> | Later<RpcReply<Res>>
 
 /** One request, one reply. Throws {@link RpcError} for any other status than OK. */
 export type UnaryHandler<Req, Res> = (request: Req, call: RpcCallContext) => RpcHandlerResult<Res>

@@ -9,10 +9,10 @@ import {
   unknownMethod,
   wholeReply,
 } from './answers.ts'
-import { EncodedReplyPieces } from './encoded-pieces.ts'
+import { EncodedPieces } from './encoded-pieces.ts'
 import type { RpcCallOptions, RpcChannel, ClientStream } from './engine.ts'
 import type { RpcCallContext, ReplySink, RpcServiceTable } from './handler.ts'
-import { RpcMessageQueue } from './http2/message-queue.ts'
+import { MessageQueue } from './http2/message-queue.ts'
 import { streamQueueBytesMax } from './limits.ts'
 import { routesOf, type RpcRoute } from './route.ts'
 import type { RpcError } from './status.ts'
@@ -43,7 +43,7 @@ export function localChannel(services: RpcServiceTable, isTrusted = false): RpcC
         const asked = method.request.decode(method.request.encode(request))
         const reply = await Promise.race([route.handler(asked, call), call.ended])
         const { replyBytesMax = Infinity } = options
-        if (reply instanceof EncodedReplyPieces) call.checkLength(reply.length, replyBytesMax)
+        if (reply instanceof EncodedPieces) call.checkLength(reply.length, replyBytesMax)
         const bytes = await wholeReply(method.response as Codec<unknown>, reply)
         call.checkLength(bytes.length, replyBytesMax)
         return method.response.decode(bytes)
@@ -121,10 +121,10 @@ class LocalChannelCall implements RpcCallContext {
 }
 
 /** A message queue with backpressure. */
-function messageFlow(): { readonly queue: RpcMessageQueue; readonly drained: () => Promise<void> } {
+function messageFlow(): { readonly queue: MessageQueue; readonly drained: () => Promise<void> } {
   const waiting: (() => void)[] = []
   const isFull = (): boolean => queue.bytes > streamQueueBytesMax
-  const queue = new RpcMessageQueue(() => {
+  const queue = new MessageQueue(() => {
     if (!isFull()) for (const resolve of waiting.splice(0)) resolve()
   })
   const drained = async (): Promise<void> => {

@@ -1,8 +1,8 @@
 import { test } from 'tap'
-import { SyncListenerPromise, tell, type SyncPromiseListener } from '../../src/base/index.ts'
+import { Later, tell, type LaterListener } from '../../src/base/index.ts'
 
 /** Writes down what it is told. */
-function listener(): SyncPromiseListener<unknown> & { readonly told: unknown[] } {
+function listener(): LaterListener<unknown> & { readonly told: unknown[] } {
   const told: unknown[] = []
   return {
     told,
@@ -16,20 +16,20 @@ test('Later calls its listener synchronously, whether added before or after it s
   const error = listener()
   const early = listener()
   const failed = listener()
-  const later = new SyncListenerPromise<number>()
+  const later = new Later<number>()
   later.listen(value)
   t.same(value.told, [])
   later.settle(1)
   t.same(value.told, [['value', 1]])
-  const bad = new SyncListenerPromise<number>()
+  const bad = new Later<number>()
   bad.listen(error)
   bad.fail('no')
   t.same(error.told, [['error', 'no']])
-  const known = new SyncListenerPromise<number>()
+  const known = new Later<number>()
   known.settle(2)
   known.listen(early)
   t.same(early.told, [['value', 2]])
-  SyncListenerPromise.failed('never').listen(failed)
+  Later.failed('never').listen(failed)
   t.same(failed.told, [['error', 'never']])
   t.throws(() => later.listen(listener()), { message: /one listener/ })
   t.end()
@@ -37,15 +37,15 @@ test('Later calls its listener synchronously, whether added before or after it s
 
 test('Later.map transforms the value, and fails if the callback throws', (t) => {
   const found = listener()
-  const later = new SyncListenerPromise<number>()
+  const later = new Later<number>()
   const turn = (value: number): string => {
     if (value < 0) throw new RangeError('below zero')
     return `<${value}>`
   }
   later.map(turn).listen(found)
   later.settle(3)
-  const wrong = new SyncListenerPromise<number>()
-  const failed = new SyncListenerPromise<number>()
+  const wrong = new Later<number>()
+  const failed = new Later<number>()
   wrong.map(turn).listen(found)
   wrong.settle(-1)
   failed.map(turn).listen(found)
@@ -59,12 +59,12 @@ test('Later.map transforms the value, and fails if the callback throws', (t) => 
 })
 
 test('Later can be awaited, and tell() accepts a value, a Later or a promise', async (t) => {
-  const later = new SyncListenerPromise<number>()
+  const later = new Later<number>()
   setImmediate(() => later.settle(4))
   t.equal(await later, 4)
-  await t.rejects(async () => SyncListenerPromise.failed(new Error('gone')), { message: 'gone' })
+  await t.rejects(async () => Later.failed(new Error('gone')), { message: 'gone' })
   const found = listener()
-  const known = new SyncListenerPromise<number>()
+  const known = new Later<number>()
   known.settle(6)
   tell<number>(5, found)
   tell(known, found)

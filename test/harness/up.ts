@@ -1,6 +1,6 @@
 // How a test gets a cluster of real processes with the Kubernetes API: it runs `keelson up`.
 import type { Test } from 'tap'
-import type { ConsoleLink } from '../../src/console/process/links.ts'
+import type { ConsoleLink } from '../../src/console/process/one-time-console-links.ts'
 import type { UpClusterFile } from '../../src/store/process/local-cluster/index.ts'
 import { startKeelson } from './processes.ts'
 import type { Program, ProgramOptions } from './program.ts'

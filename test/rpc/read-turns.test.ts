@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'tap'
-import { InputReadScheduler } from '../../src/rpc/listener/read-turns.ts'
+import { InputReadScheduler } from '../../src/rpc/listener/input-read-scheduler.ts'
 
 const CHUNK_BYTES = 64 * 1024
 /** Longer than a turn may read. */

@@ -1,12 +1,12 @@
 import { test } from 'tap'
 import { sleep } from '../../src/base/index.ts'
-import { SharedDnsLookups, SLOW_LOOKUP_MS } from '../../src/rpc/dns/shared-lookups.ts'
+import { SharedLookups, SLOW_LOOKUP_MS } from '../../src/rpc/dns/shared-lookups.ts'
 import { ManualClock } from '../harness/manual-clock.ts'
 
 /** Lookups on virtual time. A `reply` that begins with E is an error code. */
 function rig() {
   const clock = new ManualClock()
-  const lookups = new SharedDnsLookups<string>(clock)
+  const lookups = new SharedLookups<string>(clock)
   const running: string[] = []
   const get = (name: string, reply: string, takesMs: number, staleMs = Infinity) =>
     lookups

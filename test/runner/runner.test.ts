@@ -112,8 +112,16 @@ void test('the test runner ranks tests by their distance from a changed file', a
   const distance = (name: string, file: string) => distanceOf(name, importsOf(name), [file])
   const failover = 'e2e/machines/failover'
   t.equal(distance(failover, `test/${failover}.test.ts`), 0)
-  t.equal(distance(failover, 'src/kube/network/failover/detector.ts'), 1, 'by its area')
-  t.equal(distance(failover, 'src/verify/chaos/machines/callers.ts'), 1, "by a helper's import")
+  t.equal(
+    distance(failover, 'src/kube/network/failover/node-failure-detector.ts'),
+    1,
+    'by its area',
+  )
+  t.equal(
+    distance(failover, 'src/verify/chaos/machines/availability-probers.ts'),
+    1,
+    "by a helper's import",
+  )
   t.equal(distance('store/member/heal', 'src/store/member/loop/new.ts'), 1, 'by its folder')
   t.equal(distance(failover, 'test/e2e/machines/shop.ts'), 2)
   t.equal(distance(failover, 'src/console/page/main.tsx'), Infinity)

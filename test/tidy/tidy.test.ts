@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { test } from 'tap'
 
 // Rules of the tree that neither the compiler nor the linter checks.
@@ -279,6 +279,23 @@ test('files have kebab-case names, lines within 100 columns and no to-do markers
     if (banned.test(lines.join('\n'))) faults.push(`${file} leaves work for later`)
   }
   t.strictSame(faults, [])
+  t.end()
+})
+
+test('a file that is mostly one exported class has the name of that class', (t) => {
+  const misnamed = sources
+    .filter((file) => !/\/(index|main)\.tsx?$/.test(file))
+    .flatMap((file) => {
+      const text = readFileSync(file, 'utf8')
+      return [...text.matchAll(/^export (?:abstract )?class (\w+).*?(?:\{\}\n|^\})/gms)]
+        .filter(([body]) => body.length > 0.6 * text.length)
+        .filter(
+          ([, name = '']) =>
+            basename(file).split('.')[0]?.replaceAll('-', '') !== name.toLowerCase(),
+        )
+        .map(([, name]) => `${file}: ${name}`)
+    })
+  t.strictSame(misnamed, [])
   t.end()
 })
 

@@ -1,6 +1,6 @@
 import { assert } from '../assert.ts'
 import { lowerBound, upperBound } from './bounds.ts'
-import { SortedKeySequence } from './key-run.ts'
+import { KeyRun } from './key-run.ts'
 import { PackedKeys } from './packed-keys.ts'
 import type { Arena } from './arena.ts'
 
@@ -134,14 +134,14 @@ export class BTree<V> {
   }
 
   /** A view of all keys, valid until the tree changes. */
-  allKeys(): SortedKeySequence {
+  allKeys(): KeyRun {
     const leaves: PackedKeys[] = []
     const gather = (node: BTreeNode<V>): void => {
       if (node.type === 'leaf') leaves.push(node.keys)
       else node.children.forEach(gather)
     }
     gather(this.#root)
-    return new SortedKeySequence(leaves)
+    return new KeyRun(leaves)
   }
 
   /** Like `ascend`, but skips entries of weight 0. Takes O(log n) plus the entries visited. */

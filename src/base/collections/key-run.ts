@@ -3,7 +3,7 @@ import { PackedKeys } from './packed-keys.ts'
 /**
  * A sorted sequence of keys in consecutive parts. It can wrap a tree's leaves without copying them.
  */
-export class SortedKeySequence implements Iterable<string> {
+export class KeyRun implements Iterable<string> {
   readonly parts: readonly PackedKeys[]
   readonly length: number
   /** The number of keys before each part. */
@@ -17,8 +17,8 @@ export class SortedKeySequence implements Iterable<string> {
   }
 
   /** Packs keys that are already sorted. */
-  static of(keys: readonly string[]): SortedKeySequence {
-    return new SortedKeySequence([PackedKeys.of(keys)])
+  static of(keys: readonly string[]): KeyRun {
+    return new KeyRun([PackedKeys.of(keys)])
   }
 
   *[Symbol.iterator](): Generator<string, void> {
@@ -26,8 +26,8 @@ export class SortedKeySequence implements Iterable<string> {
   }
 
   /** A copy that stays valid while the tree changes. */
-  copy(): SortedKeySequence {
-    return new SortedKeySequence(this.parts.map((part) => part.slice(0)))
+  copy(): KeyRun {
+    return new KeyRun(this.parts.map((part) => part.slice(0)))
   }
 
   /** The key at `place`, which must exist. */

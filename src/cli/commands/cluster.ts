@@ -2,7 +2,10 @@ import { Command, InvalidArgumentError } from 'commander'
 import { printable } from '../../base/index.ts'
 import { lookAt } from '../../local/up/control/cluster-status.ts'
 import { actOn, killLeader, type UpFaultAction } from '../../local/up/control/faults.ts'
-import { UpClusterRemoteControl, wipeCluster } from '../../local/up/control/local-members.ts'
+import {
+  UpClusterRemoteControl,
+  wipeCluster,
+} from '../../local/up/control/up-cluster-remote-control.ts'
 import { execInNode, isNodeName, listNodes } from '../../local/up/control/node-control.ts'
 import { show, type CliOutputFormat } from '../printer.ts'
 import { directory } from '../flags/read-argument.ts'

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { LINK_MINUTES, type ConsoleLink } from '../../console/process/links.ts'
+import { LINK_MINUTES, type ConsoleLink } from '../../console/process/one-time-console-links.ts'
 import { CONSOLE_PORT } from '../../console/process/loopback.ts'
 import type { ConsoleStoreTarget } from '../../console/server/index.ts'
 import { parseEndpoint } from '../../rpc/index.ts'

@@ -2,7 +2,7 @@ import { Command } from 'commander'
 import { printable } from '../../base/index.ts'
 import { ClusterRecordError } from '../../store/process/local-cluster/index.ts'
 import { directory } from '../flags/read-argument.ts'
-import { UpClusterRemoteControl } from '../../local/up/control/local-members.ts'
+import { UpClusterRemoteControl } from '../../local/up/control/up-cluster-remote-control.ts'
 import { show, type CliOutputFormat } from '../printer.ts'
 
 interface DownCommandFlags {

@@ -3,8 +3,11 @@ import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { bytesText } from '../../base/index.ts'
 import { parseImageReference } from '../../kube/api/objects/image-reference.ts'
-import type { ImageStore } from '../../kube/addons/images/store.ts'
-import type { ContainerdImageName, ContainerdImageStore } from '../../machines/containerd/images.ts'
+import type { ImageStore } from '../../kube/addons/images/image-store.ts'
+import type {
+  ContainerdImageName,
+  ContainerdImageStore,
+} from '../../machines/containerd/containerd-image-store.ts'
 import { showProgress } from '../../store/ctl/output/progress.ts'
 import { UP_DIR } from '../../machines/layout/installed-dir.ts'
 import { directory } from '../flags/read-argument.ts'
@@ -147,7 +150,7 @@ function report(
 
 /** Imports the store here, because every command loads this file. */
 async function openStore(dataDir: string): Promise<ImageStore> {
-  const { ImageStore } = await import('../../kube/addons/images/store.ts')
+  const { ImageStore } = await import('../../kube/addons/images/image-store.ts')
   return ImageStore.open(storeDir(dataDir))
 }
 

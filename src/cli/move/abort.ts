@@ -7,7 +7,7 @@ import {
 } from '../../store/move/protocol.ts'
 import { write } from '../printer.ts'
 import type { EtcdMoveDataDirFlag } from './flags.ts'
-import { EtcdMoveSocketClient, POLL_MS } from './member.ts'
+import { EtcdMoveSocketClient, POLL_MS } from './etcd-move-socket-client.ts'
 import { printStatus } from './status.ts'
 
 const UNFENCE_MS = 15_000

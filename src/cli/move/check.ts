@@ -6,7 +6,7 @@ import { checkMove } from '../../store/move/check.ts'
 import { showFindings } from '../findings.ts'
 import { parseServerFlags } from '../flags/parse-server-flags.ts'
 import type { OutputFormatFlag } from '../printer.ts'
-import { EtcdMoveSocketClient } from './member.ts'
+import { EtcdMoveSocketClient } from './etcd-move-socket-client.ts'
 
 /** `keelson move check`. */
 export async function runCheck(args: readonly string[], output: OutputFormatFlag): Promise<void> {

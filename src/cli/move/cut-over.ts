@@ -9,9 +9,9 @@ import {
 } from '../../store/move/protocol.ts'
 import { currentAttempt, STILL_FENCED, UNFENCED, untilUnfenced } from './abort.ts'
 import type { EtcdMoveCutOverFlags } from './flags.ts'
-import { EtcdMoveSocketClient, POLL_MS } from './member.ts'
+import { EtcdMoveSocketClient, POLL_MS } from './etcd-move-socket-client.ts'
 import { memberText, printFailure, printStatus, progressText } from './status.ts'
-import { EtcdStopCommand } from './stop-command.ts'
+import { EtcdStopCommand } from './etcd-stop-command.ts'
 import { NOT_CHECKED, findingText } from '../../base/health/finding.ts'
 
 const TIMEOUT_MS = { command: 30_000, byHand: 300_000 }

@@ -6,7 +6,7 @@ import type {
 } from '../../store/move/protocol.ts'
 import { show, write, type OutputFormatFlag } from '../printer.ts'
 import type { EtcdMoveDataDirFlag } from './flags.ts'
-import { EtcdMoveSocketClient } from './member.ts'
+import { EtcdMoveSocketClient } from './etcd-move-socket-client.ts'
 
 const PHASES = {
   connecting: 'connecting to etcd',

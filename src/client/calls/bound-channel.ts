@@ -18,7 +18,7 @@ import {
   type RpcCallOptions,
   type RpcChannel,
 } from '../../rpc/calls/index.ts'
-import type { ClientEndpoint } from './endpoints.ts'
+import type { ClientEndpoint } from './endpoint-selector.ts'
 import type { KnownStore } from './known-store.ts'
 import { isBehind, type StoreBond } from './store-bond.ts'
 import { judge } from './verdict.ts'

@@ -1,7 +1,7 @@
 import type { StoreIdentity } from '../../base/index.ts'
 import type { ResponseHeader } from '../../proto/index.ts'
 import { ClientError } from '../error.ts'
-import type { ClientEndpoint } from './endpoints.ts'
+import type { ClientEndpoint } from './endpoint-selector.ts'
 import { continuedBy, isKnownCluster, type Continuity, type KnownStore } from './known-store.ts'
 
 /**

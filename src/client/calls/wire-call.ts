@@ -1,6 +1,6 @@
 import type { Encodable, Method } from '../../proto/index.ts'
 import type { RpcCallOptions, RpcChannel } from '../../rpc/calls/index.ts'
-import type { RetryingCaller, CallRetryKind, RequestOptions } from './caller.ts'
+import type { RetryingCaller, CallRetryKind, RequestOptions } from './retrying-caller.ts'
 
 /** Options of a raw call. */
 export interface WireCallOptions extends RequestOptions {

@@ -6,7 +6,7 @@ import {
   type RpcCallOptions,
   type RpcChannel,
 } from '../../rpc/calls/index.ts'
-import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from '../calls/retrying-caller.ts'
 import { checkedId } from '../checks.ts'
 import { ClientError } from '../error.ts'
 import { judge } from '../calls/verdict.ts'

@@ -1,6 +1,6 @@
 import { method, type MemberListResponse } from '../../proto/index.ts'
 import type { RpcCallOptions, RpcChannel } from '../../rpc/calls/index.ts'
-import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from '../calls/retrying-caller.ts'
 import { checkedId } from '../checks.ts'
 import { withTextForm } from '../text-form.ts'
 import { memberInfo, type MemberInfo } from './cluster.ts'

@@ -1,7 +1,7 @@
 import { errorText } from '../../base/index.ts'
 import { method, type SnapshotResponse } from '../../proto/index.ts'
 import { RpcError, type RpcCallOptions } from '../../rpc/calls/index.ts'
-import type { RetryingCaller, RequestOptions } from '../calls/caller.ts'
+import type { RetryingCaller, RequestOptions } from '../calls/retrying-caller.ts'
 import { ClientError } from '../error.ts'
 import { judge } from '../calls/verdict.ts'
 

@@ -1,6 +1,6 @@
 import { equalBytes } from '../../base/index.ts'
 import type { KeyValue } from '../key-value.ts'
-import type { WatchEvent } from '../revision-batches.ts'
+import type { WatchEvent } from '../revision-batcher.ts'
 import { decodeValue, type ValueError, type ValueFormat } from '../values/formats.ts'
 
 /** The decoded values under a prefix, by name. It does no I/O. */

@@ -5,7 +5,7 @@ import type { KeyValue } from '../key-value.ts'
 import type { KeySpan } from '../keys.ts'
 import { PROGRESS_BACKOFF, RECIPE_BACKOFF } from '../limits.ts'
 import { readSpan } from '../pages.ts'
-import type { WatchEvent } from '../revision-batches.ts'
+import type { WatchEvent } from '../revision-batcher.ts'
 import type { Watch } from '../watch.ts'
 
 /** Receives what a {@link SpanFollower} learns. `revision` is already set at each call. */

@@ -7,7 +7,7 @@ import { RECIPE_BACKOFF } from '../limits.ts'
 import { waitForDelete } from '../wait-for-delete.ts'
 import { claimAhead, enqueue, heldAt, isClaim, type WonClaim } from './claim.ts'
 import { LockError } from './lock-error.ts'
-import { LockSession } from './session.ts'
+import { LockSession } from './lock-session.ts'
 
 /** What a lock or an election asks for. */
 export interface LockRequest {

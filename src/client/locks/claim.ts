@@ -1,4 +1,4 @@
-import type { RequestOptions } from '../calls/caller.ts'
+import type { RequestOptions } from '../calls/retrying-caller.ts'
 import { checkedId, checkedText } from '../checks.ts'
 import { compare } from '../compare.ts'
 import { withDisposal } from '../disposal.ts'

@@ -1,5 +1,5 @@
 import { backoffMs, errorText } from '../../base/index.ts'
-import type { RequestOptions } from '../calls/caller.ts'
+import type { RequestOptions } from '../calls/retrying-caller.ts'
 import { checkedTtl, checkFunction } from '../checks.ts'
 import { ClientError, ignoreStoreReplaced, isOutage, isTransient } from '../error.ts'
 import type { RecipeDeps } from '../key-calls.ts'

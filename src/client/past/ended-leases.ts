@@ -1,5 +1,5 @@
-import type { RequestOptions } from '../calls/caller.ts'
-import type { LeaseClient } from '../lease.ts'
+import type { RequestOptions } from '../calls/retrying-caller.ts'
+import type { LeaseClient } from '../lease-client.ts'
 
 /** The lookups that run at the same time. */
 const LOOKUPS_MAX = 64

@@ -1,4 +1,4 @@
-import type { RetryingCaller } from '../calls/caller.ts'
+import type { RetryingCaller } from '../calls/retrying-caller.ts'
 import { ClientError } from '../error.ts'
 import type { KeyValue } from '../key-value.ts'
 import { toSpan, type Keys } from '../keys.ts'

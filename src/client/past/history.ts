@@ -1,4 +1,4 @@
-import type { RetryingCaller } from '../calls/caller.ts'
+import type { RetryingCaller } from '../calls/retrying-caller.ts'
 import { toSpan, type Keys } from '../keys.ts'
 import { archiveOf, beyondArchive, pointOf, undatedArchive } from './locate.ts'
 import { selectorOf, type HistoryPoint, type PastTime } from './point.ts'

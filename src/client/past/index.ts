@@ -9,7 +9,7 @@
  * of values in memory. A history names each span of revisions that it lacks. This folder knows
  * nothing of backups: the caller may supply a `KeyArchive` for what the store has compacted.
  */
-export type { ApplyRewindOptions, RewindOutcome, SkippedKey } from './apply-rewind.ts'
+export type { ApplyRewindOptions, RewindOutcome, SkippedKey } from './rewind-writer.ts'
 export type { GetAtOptions, GetAtResult } from './get-at.ts'
 export type { HistoryEntry, HistoryGap, HistoryOptions } from './history.ts'
 export { ObjectKeyError, PastError, type PastErrorCode } from './past-error.ts'

@@ -2,7 +2,7 @@
 import { ClientError } from '../error.ts'
 import { isInSpan, prefix, type KeySpan } from '../keys.ts'
 import { op } from '../op.ts'
-import type { RevisionBatch, WatchMessage } from '../revision-batches.ts'
+import type { RevisionBatch, WatchMessage } from '../revision-batcher.ts'
 import { Txn } from '../txn.ts'
 import type { Watch } from '../watch.ts'
 import type { StoreReader } from './store-reader.ts'

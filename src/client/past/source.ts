@@ -1,8 +1,8 @@
 import type { BackupPlace } from '../../proto/index.ts'
-import type { RequestOptions } from '../calls/caller.ts'
+import type { RequestOptions } from '../calls/retrying-caller.ts'
 import type { KeyValue } from '../key-value.ts'
 import type { KeySpan } from '../keys.ts'
-import type { RevisionBatch } from '../revision-batches.ts'
+import type { RevisionBatch } from '../revision-batcher.ts'
 import type { HistoryPoint } from './point.ts'
 
 /** The changes of one revision, each with the key's previous value. */

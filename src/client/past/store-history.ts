@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, type PastTimeSelector } from '../../base/index.ts'
 import type { RevisionAtResponse } from '../../proto/index.ts'
 import type { KeyValue } from '../key-value.ts'
-import type { RevisionBatch } from '../revision-batches.ts'
+import type { RevisionBatch } from '../revision-batcher.ts'
 import { PastError } from './past-error.ts'
 import { pointText, type HistoryPoint } from './point.ts'
 import { replayWatch } from './replay-watch.ts'

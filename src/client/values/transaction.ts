@@ -1,5 +1,5 @@
 import { backoffMs, bytesToLatin1, KeelsonError, latin1ToBytes } from '../../base/index.ts'
-import type { RequestOptions } from '../calls/caller.ts'
+import type { RequestOptions } from '../calls/retrying-caller.ts'
 import { compare } from '../compare.ts'
 import { isCompacted } from '../error.ts'
 import type { RecipeDeps } from '../key-calls.ts'

@@ -1,4 +1,4 @@
-import type { RequestOptions } from '../calls/caller.ts'
+import type { RequestOptions } from '../calls/retrying-caller.ts'
 import { checkedText } from '../checks.ts'
 import type { GetOptions, RecipeDeps } from '../key-calls.ts'
 import { prefix, toBytes } from '../keys.ts'

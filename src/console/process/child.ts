@@ -76,7 +76,7 @@ async function storeTarget(setup: ConsoleSetup): Promise<ConsoleStoreTarget> {
 
 async function kubeAccess(url: string, keysDir: string): Promise<ApiServerConnectionConfig> {
   if (!url.startsWith('https:')) return { url }
-  const { ApiCertificateAuthority } = await import('../../kube/pki/authority.ts')
+  const { ApiCertificateAuthority } = await import('../../kube/pki/api-certificate-authority.ts')
   const authority = await ApiCertificateAuthority.open(keysDir)
   let issued: Promise<KubeCredentials> | undefined
   return {

@@ -1,4 +1,4 @@
-import { ApiListener } from '../../kube/control-plane/listener.ts'
+import { ApiListener } from '../../kube/control-plane/api-listener.ts'
 
 /** The port of a console on loopback, unless another is asked for. */
 export const CONSOLE_PORT = 8379

@@ -2,7 +2,7 @@ import { ConsoleServer, type ConsoleStoreTarget } from '../server/index.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { ENDING_SIGNALS, realClock, stderrLog } from '../../os/index.ts'
 import type { ClusterSelectionFlags } from '../../kube/control-plane/process/remote-deps.ts'
-import { OneTimeConsoleLinks, type ConsoleLink } from './links.ts'
+import { OneTimeConsoleLinks, type ConsoleLink } from './one-time-console-links.ts'
 import { listenOnDefaultPort, listenOnLoopback } from './loopback.ts'
 
 /** What to serve, and where. */

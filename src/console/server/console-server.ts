@@ -9,9 +9,9 @@ import { HttpRefusal, readBody, sendJson } from './http/messages.ts'
 import { sendPageFile } from './http/page-files.ts'
 import { proxyKube } from './kube/proxy.ts'
 import type { ConsoleOptions } from './options.ts'
-import { ConsoleSessions, type OpenConsoleSession } from './session/sessions.ts'
-import { ConsoleAuthenticator } from './session/sign-in.ts'
-import { ConsoleWebSocketServer } from './sockets.ts'
+import { ConsoleSessions, type OpenConsoleSession } from './session/console-sessions.ts'
+import { ConsoleAuthenticator } from './session/console-authenticator.ts'
+import { ConsoleWebSocketServer } from './console-web-socket-server.ts'
 
 const CONNECTIONS_MAX = 1024
 const CREDENTIALS_BYTES_MAX = 32 << 10

@@ -5,7 +5,7 @@ import type { ConsoleKubeAccess } from './kube/access.ts'
 import { execInPod } from './kube/exec.ts'
 import { INSIGHT_HANDLERS } from './kube/insight.ts'
 import { streamKube } from './kube/stream.ts'
-import type { OpenConsoleSession } from './session/sessions.ts'
+import type { OpenConsoleSession } from './session/console-sessions.ts'
 import { storeHandlers } from './store/index.ts'
 
 const KUBE_HANDLERS: ConsoleCallHandlers<

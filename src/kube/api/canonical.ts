@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
-import { MalformedObjectError } from './errors.ts'
-import { SchemaFieldTraversal, type SchemaFieldTraversalStep } from './field-plan.ts'
+import { MalformedObjectError } from './malformed-object-error.ts'
+import { SchemaFieldTraversal, type SchemaFieldTraversalStep } from './schema-field-traversal.ts'
 import { jsonForms } from './scalars.ts'
 import { entryOf, isObject, jsonTypeOf, setField, sortedKeys } from './json.ts'
 import type { ApiFieldSchema, ScalarTypeName, ApiTypeSchema } from './schema.ts'

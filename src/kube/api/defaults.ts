@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../proto/index.ts'
 import { dependentDefaults } from './dependent-defaults.ts'
-import { SchemaFieldTraversal, type SchemaFieldTraversalStep } from './field-plan.ts'
+import { SchemaFieldTraversal, type SchemaFieldTraversalStep } from './schema-field-traversal.ts'
 import type { ApiFieldSchema, ApiTypeSchema } from './schema.ts'
 import { isObject, isSameJson, setField, withFields } from './json.ts'
 import { isWide } from './numbers/wide-integer.ts'

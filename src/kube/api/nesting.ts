@@ -1,5 +1,5 @@
 import type { JsonValue } from '../../proto/index.ts'
-import { MalformedObjectError } from './errors.ts'
+import { MalformedObjectError } from './malformed-object-error.ts'
 import { parseExact } from './numbers/exact-json.ts'
 
 /**

@@ -1,6 +1,6 @@
 import type { Random } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import { listCached } from './admission/cache-lookup.ts'
+import { listCached } from './admission/cached-admission-object-reader.ts'
 import type { AdmissionPlugin, AdmissionObjectReader } from './admission/plugin.ts'
 import { ADMISSION_PLUGINS } from './admission/plugins.ts'
 import type { FrontProxyCertSource } from './aggregation/remote-user.ts'
@@ -8,16 +8,16 @@ import { readRanges, type ServiceIpAndPortRanges } from './allocation/service-ra
 import { bearerReader } from './authn/bearer.ts'
 import { bootstrapTokens } from './authn/bootstrap-tokens.ts'
 import { OidcAuthenticator, type OidcOptions } from './authn/oidc.ts'
-import { ServiceAccountTokenIssuer } from './authn/tokens.ts'
+import { ServiceAccountTokenIssuer } from './authn/service-account-token-issuer.ts'
 import type { Authorizer } from './authz/action.ts'
 import { allowEverything, unionOf } from './authz/authorize.ts'
 import { nodeAuthorizer } from './authz/node/node-authorizer.ts'
-import { RbacPolicyCache } from './authz/policy.ts'
+import { RbacPolicyCache } from './authz/rbac-policy-cache.ts'
 import { rbacAuthorizer } from './authz/rbac.ts'
 import { dialDirectly, type Dialer } from './connect/dialer.ts'
 import { WebhookClient } from './connect/webhook-client.ts'
-import { ServedKindTable } from './kind-table.ts'
-import { ApiRequestPipeline, type ApiRequestPipelineOptions } from './object-api.ts'
+import { ServedKindTable } from './served-kind-table.ts'
+import { ApiRequestPipeline, type ApiRequestPipelineOptions } from './api-request-pipeline.ts'
 import {
   objectStorage,
   type ApiStorageBackend,

@@ -1,7 +1,7 @@
 /**
  * The Kubernetes API server, on any etcd v3.
  *
- * - `object-api.ts` turns a plain request into a plain response. `transport/` connects it to
+ * - `api-request-pipeline.ts` turns a plain request into a plain response. `transport/` connects it to
  *   HTTP/1.1, HTTP/2 and in-memory clients, and `flow/` bounds requests in number and in time.
  * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them,
  *   and `audit/` logs them.
@@ -19,12 +19,12 @@
  */
 export { readRanges, type ServiceIpAndPortRanges } from './allocation/service-ranges.ts'
 export { createApiServer, type ApiServer, type ApiServerOptions } from './create-api-server.ts'
-export type { ApiRequestPipeline } from './object-api.ts'
+export type { ApiRequestPipeline } from './api-request-pipeline.ts'
 export type { ApiRequest } from './http/message.ts'
 export type { PrometheusMetric } from '../api/prometheus.ts'
 export { inMemoryTransport } from './transport/in-memory.ts'
 export { ApiError } from './api-error.ts'
-export { ApiWatchEventFeed } from './verbs/watch/watch-feed.ts'
+export { ApiWatchEventFeed } from './verbs/watch/api-watch-event-feed.ts'
 export { readWatchOptions } from './verbs/watch/watch-options.ts'
 export { objectStorage, type ApiStorageBackend } from './storage/object-storage.ts'
 export { textToStore, type StoredObject } from './storage/stored-object.ts'

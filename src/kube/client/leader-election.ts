@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { errorText, sleep, type Clock, type Timer } from '../../base/index.ts'
 import type { KubeComponentDeps } from './cache/informers.ts'
-import { LeaderElectionLease, type LeaderElectionCandidate } from './leader-lease.ts'
+import { LeaderElectionLease, type LeaderElectionCandidate } from './leader-election-lease.ts'
 import type { LeaderElectionTerm } from './transport.ts'
 
 const RENEW_MS = 3000

@@ -16,8 +16,8 @@ import {
   ControlPlaneComponents,
   type ControlPlaneComponentOptions,
   type ControlPlaneComponentDeps,
-} from './components.ts'
-import { LazyClusterBootstrap } from './first-use.ts'
+} from './control-plane-components.ts'
+import { LazyClusterBootstrap } from './lazy-cluster-bootstrap.ts'
 import { heartbeatAdmission } from './heartbeats/admission.ts'
 import { volumeHandleGuard } from './volume-handles.ts'
 

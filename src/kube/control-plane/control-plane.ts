@@ -14,7 +14,7 @@ import {
   type ApiHttpServer,
   type ServiceIpAndPortRanges,
 } from '../apiserver/index.ts'
-import { ApiCertificateAuthority, type ApiServerKeys } from '../pki/authority.ts'
+import { ApiCertificateAuthority, type ApiServerKeys } from '../pki/api-certificate-authority.ts'
 import { keepRenewed, type CertRenewalDeps } from '../pki/renewal.ts'
 import { ApiClient } from '../client/api-client.ts'
 import { withInformers } from '../client/cache/informers.ts'
@@ -23,9 +23,9 @@ import { processMetrics } from '../client/process-metrics.ts'
 import { withSigner } from '../controllers/certificates/index.ts'
 import { clusterAddresses, servingHosts } from './addresses.ts'
 import { assembleControlPlane, type PortlessControlPlane } from './assembly.ts'
-import type { ControlPlaneComponentOptions } from './components.ts'
+import type { ControlPlaneComponentOptions } from './control-plane-components.ts'
 import { issueIdentities, type ExternalTlsCertificates } from './identities.ts'
-import type { ApiConnectionSource } from './listener.ts'
+import type { ApiConnectionSource } from './api-listener.ts'
 import type { ManifestFolder } from './manifests/index.ts'
 
 /** The audit log, encryption at rest and OIDC logins. Each is off by default. */

@@ -1,7 +1,7 @@
 import { availability } from '../apiserver/aggregation/availability.ts'
 import { CLAIM_REPAIRS } from '../apiserver/allocation/repair-claims.ts'
 import type { KubeComponentDeps } from '../client/cache/informers.ts'
-import type { LeaseHolderGoneNotifier } from '../client/leader-lease.ts'
+import type { LeaseHolderGoneNotifier } from '../client/leader-election-lease.ts'
 import { apiServerControllers, type ClusterCaCertificates } from '../controllers/apiserver/index.ts'
 import { deletedNodes } from '../controllers/certificates/deleted-nodes.ts'
 import {

@@ -1,6 +1,6 @@
 import { sleep } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
-import type { LeaseHolderGoneNotifier } from '../client/leader-lease.ts'
+import type { LeaseHolderGoneNotifier } from '../client/leader-election-lease.ts'
 import type { KubeClientDeps } from '../client/deps.ts'
 
 /** Holds the member whose control plane was last reported gone. It is outside of all objects. */

@@ -2,7 +2,7 @@ import { KUBELET_CLIENT } from '../api/rbac/default-roles/keelson.ts'
 import type { SignCertificate } from '../api/objects/credentials/signing-requests.ts'
 import { FRONT_PROXY } from '../api/request-headers.ts'
 import type { ApiServerTls } from '../apiserver/index.ts'
-import type { ApiServerKeys, PemCertAndKey } from '../pki/authority.ts'
+import type { ApiServerKeys, PemCertAndKey } from '../pki/api-certificate-authority.ts'
 import type { ClusterCaCertificates } from '../controllers/apiserver/authentication-trust.ts'
 
 /** The certificates that one control plane presents. */

@@ -1,5 +1,8 @@
 import { stringify } from 'yaml'
-import { ApiCertificateAuthority, type ApiCertificateSubject } from '../pki/authority.ts'
+import {
+  ApiCertificateAuthority,
+  type ApiCertificateSubject,
+} from '../pki/api-certificate-authority.ts'
 
 /** A kubeconfig for the API at `server`, with a new certificate from a CA or from its folder. */
 export async function kubeconfigText(

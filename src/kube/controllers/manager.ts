@@ -1,9 +1,9 @@
 import type { KubeComponentDeps } from '../client/cache/informers.ts'
 import type { KubeClient } from '../client/kube-client.ts'
 import { whileLeading, type ElectedLeaderTask } from '../client/leader-election.ts'
-import type { LeaseHolderGoneNotifier } from '../client/leader-lease.ts'
+import type { LeaseHolderGoneNotifier } from '../client/leader-election-lease.ts'
 import type { Controller } from '../client/runner/controller.ts'
-import { ControllerRunner, type ControllerMetrics } from '../client/runner/runner.ts'
+import { ControllerRunner, type ControllerMetrics } from '../client/runner/controller-runner.ts'
 import type { LeaderElectionTerm } from '../client/transport.ts'
 
 /** The Lease of kube-controller-manager. Holding the same one keeps the two from both acting. */

@@ -1,6 +1,6 @@
 import { Pod } from '../api/generated/core.ts'
 import type { Draft } from '../api/objects/resource.ts'
-import { normal, warning } from '../client/events.ts'
+import { normal, warning } from '../client/event-recorder.ts'
 import { create, remove, type Write } from '../client/runner/writes.ts'
 
 /** The most pods that one plan creates or deletes, so that it soon looks at its object again. */

@@ -23,7 +23,7 @@ import { Informer, type InformerChangeHandler } from '../client/cache/informer.t
 import type { KubeClientDeps } from '../client/deps.ts'
 import { KUBELET_ANNOTATIONS, NodeStatusUpdater, registerNode } from './node-keeper.ts'
 import type { NodeHealthTracker } from './node-health.ts'
-import { NodePodManager, type NodePodManagerOptions } from './node-pods.ts'
+import { NodePodManager, type NodePodManagerOptions } from './node-pod-manager.ts'
 import { nodeStatus, type NodeMachineInfo, type NodeRegistrationInfo } from './node-status.ts'
 import { MirrorPods } from './static/mirror-pods.ts'
 

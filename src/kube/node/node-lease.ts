@@ -4,7 +4,7 @@ import type { Node } from '../api/generated/core.ts'
 import { microTimeText } from '../api/times.ts'
 import { hasStatus } from '../client/kube-client.ts'
 import type { KubeClientDeps } from '../client/deps.ts'
-import { KubeLeaseRenewer } from '../client/renewer.ts'
+import { KubeLeaseRenewer } from '../client/kube-lease-renewer.ts'
 
 const RENEW_MS = 10_000
 const DURATION_SECONDS = 40

@@ -1,11 +1,11 @@
-import { normal, warning } from '../client/events.ts'
+import { normal, warning } from '../client/event-recorder.ts'
 import {
   aboutContainer,
   type PodAction,
   type LifecycleHookAction,
   type ProbeAction,
 } from './pods/model.ts'
-import { PROBE_TITLES } from './probes/counts.ts'
+import { PROBE_TITLES } from './probes/container-probe-counters.ts'
 import type { ContainerRuntime } from './runtime/runtime.ts'
 import { runSandbox, startContainer, type PodActionContext } from './starting.ts'
 

@@ -3,9 +3,9 @@ import type { Pod, PodStatus } from '../api/generated/core.ts'
 import { isReady } from '../api/objects/pods.ts'
 import { isDeleting } from '../api/objects/resource.ts'
 import { isSame } from '../api/objects/same.ts'
-import { normal, warning, type KubeEventDraft } from '../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../client/event-recorder.ts'
 import { perform } from './perform.ts'
-import { PodWorkerState } from './pod-memory.ts'
+import { PodWorkerState } from './pod-worker-state.ts'
 import {
   aboutContainer,
   type PodAction,

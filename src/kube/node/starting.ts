@@ -1,6 +1,6 @@
 import { durationText, errorText, type Clock, type Log } from '../../base/index.ts'
 import type { Container, Pod } from '../api/generated/core.ts'
-import { normal, warning, type KubeEventDraft } from '../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../client/event-recorder.ts'
 import type { StartContainerAction } from './pods/model.ts'
 import type { ContainerRuntime, SandboxConfig } from './runtime/runtime.ts'
 import { RuntimeDownError, StartError } from './runtime/start-error.ts'

@@ -4,4 +4,4 @@
  * The X.509 library loads slowly, so its users import the file that they need. Nothing here decides
  * who gets a certificate, and no private key reaches a log or an error.
  */
-export type { ApiCertificateSubject } from './authority.ts'
+export type { ApiCertificateSubject } from './api-certificate-authority.ts'

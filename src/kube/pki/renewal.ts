@@ -1,5 +1,5 @@
 import { errorText, nap, type Clock, type Log } from '../../base/index.ts'
-import { CERTIFICATE_DAYS } from './authority.ts'
+import { CERTIFICATE_DAYS } from './api-certificate-authority.ts'
 
 const HOUR_MS = 3_600_000
 /** Half the lifetime, so that a copy taken at any time is valid for another six months. */

@@ -6,9 +6,9 @@ import { keyOf } from '../api/objects/resource.ts'
 import { timeText } from '../api/times.ts'
 import type { KubeComponentDeps } from '../client/cache/informers.ts'
 import { hasStatus, isOutcomeUnknown } from '../client/kube-client.ts'
-import type { SchedulerCache } from './core/cluster.ts'
+import type { SchedulerCache } from './core/scheduler-cache.ts'
 import { writeStatus } from './pod-writes.ts'
-import { CONCURRENCY } from './queue.ts'
+import { CONCURRENCY } from './scheduling-queue.ts'
 
 const RETRY: BackoffDelays = { firstMs: 50, maxMs: 2000 }
 /** An API server ends any request after this long, so no older binding can still be stored. */

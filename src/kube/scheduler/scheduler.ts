@@ -24,12 +24,12 @@ import {
   TAINT_RULES,
 } from '../client/cache/devices.ts'
 import type { KubeComponentDeps } from '../client/cache/informers.ts'
-import { EventRecorder } from '../client/events.ts'
+import { EventRecorder } from '../client/event-recorder.ts'
 import { whileLeading } from '../client/leader-election.ts'
-import type { LeaseHolderGoneNotifier } from '../client/leader-lease.ts'
+import type { LeaseHolderGoneNotifier } from '../client/leader-election-lease.ts'
 import type { LeaderElectionTerm } from '../client/transport.ts'
-import type { PendingPodCounts } from './queue.ts'
-import { SchedulerLeaderTerm, type SchedulingAttemptCounts } from './term.ts'
+import type { PendingPodCounts } from './scheduling-queue.ts'
+import { SchedulerLeaderTerm, type SchedulingAttemptCounts } from './scheduler-leader-term.ts'
 
 /** Options of {@link runScheduler}. */
 export interface SchedulerOptions {

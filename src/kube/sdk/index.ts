@@ -20,7 +20,7 @@ export type {
   StoredMeta,
 } from '../api/objects/resource.ts'
 export { ApiRefusal } from '../client/api-client.ts'
-export { normal, warning } from '../client/events.ts'
+export { normal, warning } from '../client/event-recorder.ts'
 export { hasStatus, type KubeClient } from '../client/kube-client.ts'
 export { defineController, watch } from '../client/runner/controller.ts'
 export type { Controller, ObjectContext, PlanFor } from '../client/runner/controller.ts'

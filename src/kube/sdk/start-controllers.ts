@@ -8,7 +8,7 @@ import { withInformers } from '../client/cache/informers.ts'
 import { collectionPath, hasStatus, type KubeClient } from '../client/kube-client.ts'
 import { whileLeading } from '../client/leader-election.ts'
 import type { Controller } from '../client/runner/controller.ts'
-import { ControllerRunner } from '../client/runner/runner.ts'
+import { ControllerRunner } from '../client/runner/controller-runner.ts'
 import { connectKube, type KubeOptions } from './connect.ts'
 
 /** Options of {@link startControllers}. `name` defaults to that of the first controller. */

@@ -6,7 +6,10 @@ import { nodeRestriction } from '../../kube/apiserver/admission/node-restriction
 import type { AdmissionPlugin } from '../../kube/apiserver/admission/plugin.ts'
 import { ADMISSION_PLUGINS } from '../../kube/apiserver/admission/plugins.ts'
 import { TokenSigningKey } from '../../kube/apiserver/authn/token-key.ts'
-import { ApiCertificateAuthority, type PemCertAndKey } from '../../kube/pki/authority.ts'
+import {
+  ApiCertificateAuthority,
+  type PemCertAndKey,
+} from '../../kube/pki/api-certificate-authority.ts'
 import { kubeLog } from '../../kube/control-plane/process/remote-deps.ts'
 import { serveAlone } from '../../kube/control-plane/process/serve-alone.ts'
 import { SHARED_SETTINGS, type KubeApiserverSettings } from '../../kube/settings/kube-apiserver.ts'

@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { TestClusterProcess } from './cluster-process.ts'
+import { TestClusterProcess } from './test-cluster-process.ts'
 import { sourcesOf, type Manifests } from './manifests.ts'
 import { settingsOf, type ClusterOptions } from './options.ts'
 import type { AppliedObject, ClusterMember } from './protocol/index.ts'

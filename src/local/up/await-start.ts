@@ -1,9 +1,9 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { LocalCluster, OnWarning } from '../../store/process/local-cluster/index.ts'
-import type { UpMemberStatusPoller } from './cluster-watcher.ts'
+import type { UpMemberStatusPoller } from './up-member-status-poller.ts'
 import { runSmokeTest, type SmokeReport } from './smoke-test.ts'
 import { untilStalled } from './start-watchdog.ts'
-import type { UpMemberView } from './cluster-watcher.ts'
+import type { UpMemberView } from './up-member-status-poller.ts'
 
 const SAMPLE_MS = 1000
 const IDLE_MS = 60_000

@@ -2,7 +2,11 @@ import type { ConsoleUpFaultAction, ConsoleUpMemberOrNode } from '../../console/
 import { CallError, type ConsoleUpCallHandlers } from '../../console/server/index.ts'
 import type { LocalCluster, UpClusterFileMember } from '../../store/process/local-cluster/index.ts'
 import { actOn } from './control/faults.ts'
-import { isIsolated, UpClusterRemoteControl, LocalMembersError } from './control/local-members.ts'
+import {
+  isIsolated,
+  UpClusterRemoteControl,
+  LocalMembersError,
+} from './control/up-cluster-remote-control.ts'
 import { memberState } from '../../store/process/local-cluster/member-pid.ts'
 import type { UpNodeView } from '../../machines/layout/node-names.ts'
 

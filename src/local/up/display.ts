@@ -1,4 +1,4 @@
-import type { UpMemberView } from './cluster-watcher.ts'
+import type { UpMemberView } from './up-member-status-poller.ts'
 import type { UpNodeView } from '../../machines/layout/node-names.ts'
 import type { UpNodeRuntimeChoice } from './nodes/node-runtime.ts'
 import type { SmokeReport } from './smoke-test.ts'

@@ -1,10 +1,13 @@
 import { errorText, SILENT_LOG } from '../../base/index.ts'
 import type { ConsoleServer } from '../../console/server/index.ts'
-import type { ApiListener } from '../../kube/control-plane/listener.ts'
+import type { ApiListener } from '../../kube/control-plane/api-listener.ts'
 import { realClock } from '../../os/index.ts'
 import type { LocalCluster } from '../../store/process/local-cluster/index.ts'
 import type { UpKube } from './up-kube.ts'
-import { OneTimeConsoleLinks, type ConsoleLink } from '../../console/process/links.ts'
+import {
+  OneTimeConsoleLinks,
+  type ConsoleLink,
+} from '../../console/process/one-time-console-links.ts'
 import { listenOnDefaultPort, listenOnLoopback } from '../../console/process/loopback.ts'
 
 /** The console of `keelson up`. Its server loads with the first connection. */

@@ -10,11 +10,11 @@ import {
   type TcpGatewayOptions,
   type GatewayTcpAddress,
 } from '../../store/gateway/tcp-gateway.ts'
-import { UpLazyNodeStarter } from './nodes/lazy-nodes.ts'
+import { UpLazyNodeStarter } from './nodes/up-lazy-node-starter.ts'
 import { MACHINES_DIR } from '../../machines/layout/node-names.ts'
 import type { UpNodeRuntimeChoice } from './nodes/node-runtime.ts'
 import { UpRegistry } from './up-registry.ts'
-import type { UpMemberView } from './cluster-watcher.ts'
+import type { UpMemberView } from './up-member-status-poller.ts'
 
 const HOST = '127.0.0.1'
 /** kube-apiserver's default port. */

@@ -2,7 +2,7 @@ import { createServer, type RequestListener, type Server, type ServerResponse } 
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { errorText } from '../../base/index.ts'
-import type { ImageStore } from '../../kube/addons/images/store.ts'
+import type { ImageStore } from '../../kube/addons/images/image-store.ts'
 import { bindTcp, strangerRefusal, type SocketOwnerCheckRefusal } from '../../rpc/index.ts'
 import { createFileLog } from '../../os/log/server-log.ts'
 import { REGISTRY_DIR, REGISTRY_LOG } from '../../machines/layout/node-names.ts'
@@ -65,7 +65,7 @@ export class UpRegistry {
   }
 
   #openStore(): Promise<ImageStore> {
-    this.#store ??= import('../../kube/addons/images/store.ts').then(({ ImageStore }) =>
+    this.#store ??= import('../../kube/addons/images/image-store.ts').then(({ ImageStore }) =>
       ImageStore.open(join(this.#options.dir, REGISTRY_DIR)),
     )
     return this.#store

@@ -3,7 +3,7 @@ import { endpointUrl, errorText } from '../../base/index.ts'
 import { EndpointSlice } from '../../kube/api/generated/discovery.ts'
 import type { ApiServerConnectionConfig } from '../../kube/client/access.ts'
 import { Informer } from '../../kube/client/cache/informer.ts'
-import { ApiServerFailover } from '../../kube/client/http/failover.ts'
+import { ApiServerFailover } from '../../kube/client/http/api-server-failover.ts'
 import type { KubeClientDeps } from '../../kube/client/deps.ts'
 import { realClock, realRandom, replaceFile, textOrEmpty } from '../../os/index.ts'
 import {

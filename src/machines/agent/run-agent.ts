@@ -4,7 +4,10 @@ import { familyOf } from '../../base/net/addresses.ts'
 import type { KubeComponentDeps } from '../../kube/client/cache/informers.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { keepDnsAddress, runClusterDns } from '../../kube/network/dns/cluster-dns.ts'
-import { withHostWatch, type NodeNetworkDeps } from '../../kube/network/host/host-watch.ts'
+import {
+  withHostWatch,
+  type NodeNetworkDeps,
+} from '../../kube/network/host/host-network-drift-monitor.ts'
 import {
   keepLoopbackBalancers,
   LOOPBACK_SYSCTLS,
@@ -12,7 +15,7 @@ import {
 } from '../../kube/network/pod-network/loopback-balancers.ts'
 import { DNS_LISTEN_PORT } from '../../kube/network/pod-network/node-config.ts'
 import { runPodNetwork } from '../../kube/network/pod-network/pod-network.ts'
-import { mappedPortsOf } from '../../kube/network/proxy/free-ports.ts'
+import { mappedPortsOf } from '../../kube/network/proxy/free-host-ports.ts'
 import { runServiceProxy } from '../../kube/network/proxy/service-proxy.ts'
 import { parseResolvConf } from '../../kube/node/config/resolver.ts'
 import { textOf } from '../../kube/node/upkeep/machine.ts'
@@ -34,7 +37,7 @@ import { assertRoot, defaultAddress, defaultName, prepareMachine, servingKeys } 
 import { ContainerdNodeAgent, type ResolvedAgentSettings } from './real-node.ts'
 import { ownPorts } from '../layout/ports.ts'
 import { serveLoopbackPorts } from '../../kube/network/proxy/loopback-ports.ts'
-import { LanLoadBalancers } from '../../kube/network/failover/lan-balancers.ts'
+import { LanLoadBalancers } from '../../kube/network/failover/lan-load-balancers.ts'
 import { finishStart, noteBoot } from '../../kube/network/failover/presence.ts'
 import { rememberSilentPeers } from '../../kube/network/failover/silent-peers.ts'
 import { dismissStandIn } from '../../kube/network/dns/stand-in.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { VolumeBackupJobs } from '../../kube/addons/local-volumes/backups/jobs.ts'
+import { VolumeBackupJobs } from '../../kube/addons/local-volumes/backups/volume-backup-jobs.ts'
 import type { VolumeBackupJobRequest } from '../../kube/addons/local-volumes/backups/orders.ts'
 import { LOCAL_DRIVER, type VolumePoolFlags } from '../../kube/addons/local-volumes/names.ts'
 import { sharedStorage } from '../../kube/addons/local-volumes/storage.ts'

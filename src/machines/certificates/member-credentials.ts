@@ -18,7 +18,7 @@ import {
   writeAdminKubeconfig,
   type AdminKubeconfigOptions,
 } from '../../kube/control-plane/admin-kubeconfig.ts'
-import { ApiCertificateAuthority } from '../../kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../kube/pki/api-certificate-authority.ts'
 import { createFile, replaceFile, textOrEmpty } from '../../os/index.ts'
 import { commandClient } from '../layout/discovery.ts'
 import { FILES, writePair } from '../layout/machine-dir.ts'

@@ -9,7 +9,7 @@ import {
   BRIDGE_FILE,
   CLIENT_CA_FILE,
   type PemCertAndKey,
-} from '../../kube/pki/authority.ts'
+} from '../../kube/pki/api-certificate-authority.ts'
 import { keyText, newKeys } from '../../base/pki/certificates.ts'
 import { replaceFile } from '../../os/index.ts'
 import { anchorsIn } from '../../rpc/index.ts'

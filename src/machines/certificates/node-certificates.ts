@@ -8,7 +8,10 @@ import {
 } from '../../kube/api/objects/credentials/signing-requests.ts'
 import type { ApiServerConnectionConfig } from '../../kube/client/access.ts'
 import type { KubeClientDeps } from '../../kube/client/deps.ts'
-import type { ApiCertificateAuthority, PemCertAndKey } from '../../kube/pki/authority.ts'
+import type {
+  ApiCertificateAuthority,
+  PemCertAndKey,
+} from '../../kube/pki/api-certificate-authority.ts'
 import { replaceFile } from '../../os/index.ts'
 import type { ResolvedAgentSettings } from '../agent/real-node.ts'
 import { FILES, readCa, readPair, writePair } from '../layout/machine-dir.ts'
@@ -134,7 +137,9 @@ export async function certifyNode(node: NodeCertificateOwner, keysDir: string): 
 
 /** Loaded late: a node whose certificates are valid needs no X.509 library. */
 async function openAuthority(keysDir: string): Promise<ApiCertificateAuthority> {
-  return (await import('../../kube/pki/authority.ts')).ApiCertificateAuthority.open(keysDir)
+  return (await import('../../kube/pki/api-certificate-authority.ts')).ApiCertificateAuthority.open(
+    keysDir,
+  )
 }
 
 function issue(

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { backoffMs, errorText, isFarAhead, nap, type BackoffDelays } from '../../base/index.ts'
-import type { PemCertAndKey } from '../../kube/pki/authority.ts'
+import type { PemCertAndKey } from '../../kube/pki/api-certificate-authority.ts'
 import type { KubeClientDeps } from '../../kube/client/deps.ts'
 import { writePair } from '../layout/machine-dir.ts'
 

@@ -9,7 +9,7 @@ import {
   SIGNERS,
   verdictOf,
 } from '../../kube/api/objects/credentials/signing-requests.ts'
-import type { PemCertAndKey } from '../../kube/pki/authority.ts'
+import type { PemCertAndKey } from '../../kube/pki/api-certificate-authority.ts'
 import { algorithm, alternativeName, keyText, newKeys } from '../../base/pki/certificates.ts'
 import { Informer } from '../../kube/client/cache/informer.ts'
 import type { KubeClientDeps } from '../../kube/client/deps.ts'

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { systemdOwnsCgroups } from '../../kube/node/cri/systemd-driver.ts'
+import { systemdOwnsCgroups } from '../../kube/node/cri/systemd-cgroup-driver.ts'
 import { errorText, sleep, UsageError, type Log } from '../../base/index.ts'
 import { findProgram, realClock, replaceFile, runProgram, textOrEmpty } from '../../os/index.ts'
 import { withoutProxyFor } from '../../rpc/index.ts'
@@ -134,7 +134,7 @@ export async function awaitContainerd(signal: AbortSignal): Promise<void> {
 /** Whether a runtime serves CRI at this socket. */
 export async function isAnswering(socket: string): Promise<boolean> {
   // The process that only keeps containerd running needs no gRPC library.
-  const { CriClient } = await import('../../kube/node/cri/client.ts')
+  const { CriClient } = await import('../../kube/node/cri/cri-client.ts')
   const cri = new CriClient(socket)
   const answer = cri.call('ListPodSandbox', {}).finally(() => cri.close())
   return answer.then(Boolean, () => false)

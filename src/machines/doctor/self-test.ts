@@ -1,6 +1,6 @@
 import { errorText } from '../../base/index.ts'
 import { Node } from '../../kube/api/generated/core.ts'
-import { CriClient, hasStatus } from '../../kube/node/cri/client.ts'
+import { CriClient, hasStatus } from '../../kube/node/cri/cri-client.ts'
 import { ownAccess } from '../certificates/member-credentials.ts'
 import { readMemberRecord, readNodeRecord } from '../layout/machine-dir.ts'
 import { troublesOf } from '../../kube/health/nodes.ts'

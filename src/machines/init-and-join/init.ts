@@ -1,7 +1,7 @@
 // `keelson init`: makes a new cluster, unless this machine is a member already.
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { ApiCertificateAuthority } from '../../kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../kube/pki/api-certificate-authority.ts'
 import { isWithin, replaceFile } from '../../os/index.ts'
 import { BACKUP_SETTINGS } from '../../store/settings/backups.ts'
 import { CLUSTER_SETTINGS, type InitCommandSettings } from '../settings/machine.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { encodeJson, errorText, parseRecord, type Log } from '../../base/index.ts'
 import { replaceFile, textOrEmpty } from '../../os/index.ts'
-import type { ContainerdImageStore } from '../containerd/images.ts'
+import type { ContainerdImageStore } from '../containerd/containerd-image-store.ts'
 
 /** The endings that k3s knows. It ignores other files. */
 const ARCHIVE = /\.(tar(\.(gz|zst|bz2|lz4))?|tgz|tzst|tbz)$/i

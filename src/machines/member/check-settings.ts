@@ -24,7 +24,8 @@ export async function checkServerSettings(flags: ServerSettings): Promise<Checke
   const objects: ObjectBackups = {
     keysDir: api.keysDir,
     start: async (context) => {
-      const { ScheduledVolumeBackups } = await import('../backups/volumes/background.ts')
+      const { ScheduledVolumeBackups } =
+        await import('../backups/volumes/scheduled-volume-backups.ts')
       return new ScheduledVolumeBackups(api, context)
     },
   }

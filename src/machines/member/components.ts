@@ -1,5 +1,5 @@
 import type { Log } from '../../base/index.ts'
-import { close, type LiveSettingValue } from '../../os/supervisor/index.ts'
+import { close, type LiveValue } from '../../os/supervisor/index.ts'
 import type { FurtherComponents } from '../../store/process/components.ts'
 import { dataDirOf } from '../../store/settings/options/member-options.ts'
 import type { CheckedServerSettings } from './check-settings.ts'
@@ -14,7 +14,7 @@ export type MemberCompanion = (member: MemberCompanionHost, log: Log) => { close
 
 /** The control plane and the console of a member. Their code is imported only if a flag asks. */
 export function clusterComponents(
-  settings: LiveSettingValue<CheckedServerSettings>,
+  settings: LiveValue<CheckedServerSettings>,
   companion?: MemberCompanion,
 ): FurtherComponents {
   return async (supervisor, { member, api, log }) => {

@@ -13,7 +13,7 @@ import type { MachineRecord } from '../layout/machine.ts'
 import { FILES } from '../layout/machine-dir.ts'
 import { followSettings } from '../settings/follower.ts'
 import { inForce } from '../settings/cluster-values.ts'
-import { LiveSettingValue } from '../../os/supervisor/live.ts'
+import { LiveValue } from '../../os/supervisor/live-value.ts'
 import { keepTunnels } from '../../kube/node/streams/tunnels.ts'
 import { PROOF_IMAGE } from '../doctor/self-test/request.ts'
 import { loadK3sImages, loadPause } from './machine-images.ts'
@@ -44,7 +44,7 @@ async function runJoinedNode(machine: MachineRecord, url: string): Promise<void>
   const certificates = await NodeCertificates.open(machine)
   const { rotation } = certificates
   const access = certificates.access(url)
-  const servers = new LiveSettingValue<readonly string[]>([])
+  const servers = new LiveValue<readonly string[]>([])
   const deps = failoverDeps(access, machine.flags.rootDir, (origins) => servers.set(origins))
   const onServing: ResolvedAgentSettings['onServing'] = (serve) => {
     const setServers = keepTunnels(deps, access, serve)

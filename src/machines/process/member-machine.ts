@@ -13,7 +13,7 @@ import { checkServerSettings } from '../member/check-settings.ts'
 import { keepMember } from '../../store/process/run-member.ts'
 import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import type { ProcessExitCause } from '../../os/supervisor/ending.ts'
-import { LiveSettingValue } from '../../os/supervisor/index.ts'
+import { LiveValue } from '../../os/supervisor/index.ts'
 import { apiAddressHolder } from './api-address.ts'
 import { adminKubeconfigOf, renewCredentials } from '../certificates/member-credentials.ts'
 import { ensureOwnCertificate } from '../certificates/node-certificates.ts'
@@ -55,7 +55,7 @@ export async function runMemberMachine(
   process.chdir(dir)
   const defaults = record.isVoteOnly ? {} : await consoleUrl(log)
   const { flags, warnings } = await memberSetup(dir, record, defaults)
-  const settings = new LiveSettingValue(await checkServerSettings(flags))
+  const settings = new LiveValue(await checkServerSettings(flags))
 
   await running.start('the renewals', (signal) => {
     return keepRenewed('member', renew, { clock: realClock, log, signal })

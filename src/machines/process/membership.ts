@@ -7,7 +7,10 @@ import {
   type Client,
   type MemberInfo,
 } from '../../client/index.ts'
-import { ApiCertificateAuthority, type PemCertAndKey } from '../../kube/pki/authority.ts'
+import {
+  ApiCertificateAuthority,
+  type PemCertAndKey,
+} from '../../kube/pki/api-certificate-authority.ts'
 import { ApiRefusal } from '../../kube/client/api-client.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
 import { realClock } from '../../os/index.ts'

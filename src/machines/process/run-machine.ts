@@ -8,7 +8,7 @@ import { configureContainerd, keepContainerd } from '../containerd/own-container
 import { kubeLog } from '../../kube/control-plane/process/remote-deps.ts'
 import { MAIN } from '../../os/program/program-path.ts'
 import { untilSignalled, type ProcessExitCause } from '../../os/supervisor/ending.ts'
-import { keepRunning, LiveSettingValue, Supervisor, task } from '../../os/supervisor/index.ts'
+import { keepRunning, LiveValue, Supervisor, task } from '../../os/supervisor/index.ts'
 import { tuneEngineForSize } from '../../os/supervisor/tune-engine.ts'
 import { endClone } from '../clones/end-clone.ts'
 import { cloneCause } from '../clones/stand-back.ts'
@@ -31,7 +31,7 @@ export async function runMachine({ machine: first, url }: PreparedMachine): Prom
   const supervisor = new Supervisor(log)
   const failure = Promise.withResolvers<ProcessExitCause>()
   const running: RunningMachineContext = {
-    machine: new LiveSettingValue(first),
+    machine: new LiveValue(first),
     log,
     ending: Promise.race([untilSignalled(), failure.promise]),
     start: (name, run) => supervisor.start(task(name, run, (error) => failure.resolve({ error }))),

@@ -1,11 +1,11 @@
 import type { Log } from '../../base/index.ts'
 import type { ProcessExitCause } from '../../os/supervisor/ending.ts'
-import type { LiveSettingValue } from '../../os/supervisor/index.ts'
+import type { LiveValue } from '../../os/supervisor/index.ts'
 import type { MachineRecord } from '../layout/machine.ts'
 
 /** What the components of a machine share. */
 export interface RunningMachineContext {
-  readonly machine: LiveSettingValue<MachineRecord>
+  readonly machine: LiveValue<MachineRecord>
   readonly log: Log
   /** Resolves when the machine is to stop. */
   readonly ending: Promise<ProcessExitCause>

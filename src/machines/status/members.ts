@@ -2,7 +2,7 @@
 import { text } from 'node:stream/consumers'
 import { durationText, hostOfUrl } from '../../base/index.ts'
 import type { ApiServerConnectionConfig } from '../../kube/client/access.ts'
-import { accessAt } from '../../kube/client/http/failover.ts'
+import { accessAt } from '../../kube/client/http/api-server-failover.ts'
 import { httpTransport } from '../../kube/client/http/http-transport.ts'
 import { loadKubeconfig } from '../../kube/client/kubeconfig/index.ts'
 import { verdictsOf } from '../../kube/health/finding.ts'

@@ -50,7 +50,7 @@ import {
   workloadOf,
   type TakeoverRegressions,
 } from './proof.ts'
-import { ServerTakeoverSequencer } from './server-turns.ts'
+import { ServerTakeoverSequencer } from './server-takeover-sequencer.ts'
 import {
   copyPrivately,
   keelsonClientOf,

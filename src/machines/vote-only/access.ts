@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { MASTERS } from '../../kube/apiserver/authn/user.ts'
 import type { ApiServerConnectionConfig, KubeCredentials } from '../../kube/client/access.ts'
-import { ApiCertificateAuthority } from '../../kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../kube/pki/api-certificate-authority.ts'
 import { realClock } from '../../os/index.ts'
 import { FILES } from '../layout/machine-dir.ts'
 import type { MachineRecord } from '../layout/machine.ts'

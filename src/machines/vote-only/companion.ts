@@ -7,7 +7,7 @@ import {
   type BackoffDelays,
   type Log,
 } from '../../base/index.ts'
-import { ApiServerFailover } from '../../kube/client/http/failover.ts'
+import { ApiServerFailover } from '../../kube/client/http/api-server-failover.ts'
 import { realClock, realRandom } from '../../os/index.ts'
 import { remoteDeps } from '../../kube/control-plane/process/remote-deps.ts'
 import { keepRunning } from '../../os/supervisor/index.ts'

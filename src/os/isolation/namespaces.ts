@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { runProgram } from '../index.ts'
-import { ScriptProcess, withProgramDirs } from './script.ts'
+import { ScriptProcess, withProgramDirs } from './script-process.ts'
 
 /**
  * `root`: the host's own ids. Without root there is a user namespace, which maps a `range` of

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { runProgram } from '../index.ts'
-import { cleanEnvironment } from './script.ts'
+import { cleanEnvironment } from './script-process.ts'
 
 const PRINT_CONTROLLERS = `cat "/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/cgroup.controllers"`
 

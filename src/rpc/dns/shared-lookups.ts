@@ -28,7 +28,7 @@ interface DnsLookupCacheEntry<Answer> {
  * runs two such calls at a time and queues the rest. So a name has at most one lookup, which
  * outlives a caller that gives up, and all names that get no reply take turns on one thread.
  */
-export class SharedDnsLookups<Answer> {
+export class SharedLookups<Answer> {
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #names = new Map<string, DnsLookupCacheEntry<Answer>>()
   /** The end of the queue of unanswered names. */

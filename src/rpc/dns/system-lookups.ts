@@ -2,7 +2,7 @@ import type { LookupAddress, LookupOptions } from 'node:dns'
 import { lookup, reverse } from 'node:dns/promises'
 import type { LookupFunction } from 'node:net'
 import type { Clock } from '../../base/index.ts'
-import { SharedDnsLookups } from './shared-lookups.ts'
+import { SharedLookups } from './shared-lookups.ts'
 
 /** An answer that came too late for one attempt serves the attempts of this long. */
 const STALE_MS = 30_000
@@ -15,8 +15,8 @@ const clock: Pick<Clock, 'now' | 'after'> = {
   },
 }
 
-const forward = new SharedDnsLookups<LookupAddress[]>(clock)
-const backward = new SharedDnsLookups<string[]>(clock)
+const forward = new SharedLookups<LookupAddress[]>(clock)
+const backward = new SharedLookups<string[]>(clock)
 
 /** The IP addresses of a host. Rejects as `dns.lookup` does. */
 export async function hostAddressesOf(host: string): Promise<readonly string[]> {
@@ -28,7 +28,7 @@ export function hostNamesOf(address: string): Promise<readonly string[]> {
   return backward.get(address, STALE_MS, () => reverse(address))
 }
 
-/** The `lookup` option of `net.connect`. See {@link SharedDnsLookups.get} for `staleMsMax`. */
+/** The `lookup` option of `net.connect`. See {@link SharedLookups.get} for `staleMsMax`. */
 export function socketLookup(staleMsMax = STALE_MS): LookupFunction {
   return (host, options, done) => {
     lookupAll(host, options, staleMsMax).then(

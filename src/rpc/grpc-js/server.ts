@@ -2,10 +2,10 @@ import { Server, ServerCredentials, type ServerOptions as LibraryOptions } from 
 import { constants, type ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { RpcServer, RpcServerOptions, RpcTrafficBytes } from '../engine.ts'
-import { ConnectionAcceptor } from '../listener/acceptor.ts'
+import { ConnectionAcceptor } from '../listener/connection-acceptor.ts'
 import type { RpcServiceTable } from '../handler.ts'
 import { connectionWindowBytes, streamWindowBytes } from '../limits.ts'
-import { GrpcPingEnforcer } from '../ping-policy.ts'
+import { PingEnforcer } from '../ping-enforcer.ts'
 import { routesOf, type RpcRoute } from '../route.ts'
 import { TrafficCount } from '../listener/traffic-count.ts'
 import { asBuffer, sameBytes } from './bytes.ts'
@@ -94,13 +94,13 @@ function libraryOptions(options: RpcServerOptions): LibraryOptions {
 function prepare(session: ServerHttp2Session, options: RpcServerOptions): void {
   session.settings({ initialWindowSize: streamWindowBytes })
   session.setLocalWindowSize(connectionWindowBytes)
-  policePings(session, new GrpcPingEnforcer(options.keepaliveMinTimeMs))
+  policePings(session, new PingEnforcer(options.keepaliveMinTimeMs))
 }
 
 /** The size of a PING ack, the only frame that the server writes to an idle connection. */
 const pongBytes = 17
 
-function policePings(session: ServerHttp2Session, policy: GrpcPingEnforcer): void {
+function policePings(session: ServerHttp2Session, policy: PingEnforcer): void {
   let lastWritten = 0
   session.on('ping', () => {
     const written = session.socket?.bytesWritten ?? 0

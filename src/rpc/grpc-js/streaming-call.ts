@@ -9,8 +9,8 @@ import { decodeRequest, encodeReply } from '../answers.ts'
 import type { BidiHandler, ReplySink, ServerStreamHandler } from '../handler.ts'
 import { streamQueueBytesMax } from '../limits.ts'
 import { RpcError } from '../status.ts'
-import { GrpcJsSendQueue, type GrpcJsWritable } from './byte-queue.ts'
-import { GrpcJsCallContext, type GrpcJsServerCall } from './call-scope.ts'
+import { GrpcJsSendQueue, type GrpcJsWritable } from './grpc-js-send-queue.ts'
+import { GrpcJsCallContext, type GrpcJsServerCall } from './grpc-js-call-context.ts'
 import { statusOf } from './outgoing-status.ts'
 
 /** Adapts a server-streaming handler to grpc-js. */

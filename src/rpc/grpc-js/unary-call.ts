@@ -2,7 +2,7 @@ import type { handleUnaryCall, sendUnaryData, ServerUnaryCall } from '@grpc/grpc
 import type { Method } from '../../proto/index.ts'
 import { decodeRequest, wholeReply } from '../answers.ts'
 import type { UnaryHandler } from '../handler.ts'
-import { GrpcJsCallContext } from './call-scope.ts'
+import { GrpcJsCallContext } from './grpc-js-call-context.ts'
 import { statusOf } from './outgoing-status.ts'
 
 /** Adapts a unary handler to grpc-js. */

@@ -1,5 +1,5 @@
 import type { HeaderBlock } from './frames/header-block.ts'
-import type { Http2Stream } from './stream.ts'
+import type { Http2Stream } from './http2-stream.ts'
 
 /** The events that a connection delivers to the gRPC server or client. */
 export interface Http2ConnectionEvents<S extends Http2Stream> {

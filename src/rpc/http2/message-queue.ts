@@ -7,7 +7,7 @@ interface QueuedRpcMessage {
 }
 
 /** The messages of one streaming call, in the order they came, for one reader. */
-export class RpcMessageQueue implements AsyncIterableIterator<unknown, void, void> {
+export class MessageQueue implements AsyncIterableIterator<unknown, void, void> {
   readonly #taken: (bytes: number) => void
   #items: QueuedRpcMessage[] = []
   #bytes = 0

@@ -2,9 +2,9 @@ import { gunzipSync, inflateSync } from 'node:zlib'
 import { messageTooLarge } from '../answers.ts'
 import { RpcError } from '../status.ts'
 import type { RpcBufferBudget } from '../held-bytes.ts'
-import type { ConnectionReceiveBudget } from './receive-budget.ts'
+import type { ReceiveBudget } from './receive-budget.ts'
 import { MESSAGE_HEAD_BYTES } from './send-flow.ts'
-import type { UndecodedRpcMessage, PartialRpcMessage } from './stream.ts'
+import type { UndecodedRpcMessage, PartialRpcMessage } from './http2-stream.ts'
 
 /** The buffer for a message that spans frames has this size, or a multiple of what has arrived. */
 const BODY_BYTES_FIRST = 64 * 1024
@@ -37,16 +37,16 @@ export interface RpcMessageReceiver<Source> {
  * Splits the bodies of one connection's streams into gRPC messages. A message within one frame is
  * passed in place. Only a message that spans frames is buffered.
  */
-export class GrpcMessageReader<Source extends GrpcStreamReadState> {
+export class MessageReader<Source extends GrpcStreamReadState> {
   readonly #bytesMax: number
-  readonly #budget: ConnectionReceiveBudget
+  readonly #budget: ReceiveBudget
   readonly #held: RpcBufferBudget
   readonly #taker: RpcMessageReceiver<Source>
 
   /** Partial messages are charged to both `budget` and `held`. */
   constructor(
     bytesMax: number,
-    budget: ConnectionReceiveBudget,
+    budget: ReceiveBudget,
     held: RpcBufferBudget,
     taker: RpcMessageReceiver<Source>,
   ) {

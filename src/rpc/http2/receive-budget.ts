@@ -4,7 +4,7 @@ import { RpcError } from '../status.ts'
 export const MESSAGE_COST_BYTES = 128
 
 /** Bounds one connection's received but unconsumed bytes, in partial and complete messages. */
-export class ConnectionReceiveBudget {
+export class ReceiveBudget {
   readonly #bytesMax: number
   #bytes = 0
 

@@ -10,7 +10,7 @@ import {
 } from './frames/frames.ts'
 import type { FrameWriter } from './frames/frame-writer.ts'
 import type { RpcBufferReservation } from '../held-bytes.ts'
-import type { Http2Stream } from './stream.ts'
+import type { Http2Stream } from './http2-stream.ts'
 
 /** gRPC's prefix of every message: a flag, and its length. */
 export const MESSAGE_HEAD_BYTES = 5
@@ -19,7 +19,7 @@ export const MESSAGE_HEAD_BYTES = 5
  * Send-side flow control for one connection. It obeys the peer's windows and also the socket's
  * backpressure, because a window can be larger than the available memory.
  */
-export class SendFlowControl<S extends Http2Stream> {
+export class SendFlow<S extends Http2Stream> {
   readonly #writer: FrameWriter
   readonly #unread: RpcBufferReservation
   readonly #onDrained: (stream: S) => void

@@ -1,13 +1,13 @@
-import type { EncodedReplyPieces } from '../encoded-pieces.ts'
+import type { EncodedPieces } from '../encoded-pieces.ts'
 import { RpcError } from '../status.ts'
-import type { Http2FrameConnection } from './connection.ts'
+import type { FrameConnection } from './frame-connection.ts'
 import type { ServerCall } from './server/server-call.ts'
 
 /** Sends a reply in pieces, pulling them no faster than the peer reads. */
 export async function sendPieces(
-  connection: Http2FrameConnection<ServerCall>,
+  connection: FrameConnection<ServerCall>,
   call: ServerCall,
-  { length, pieces }: EncodedReplyPieces<unknown>,
+  { length, pieces }: EncodedPieces<unknown>,
 ): Promise<void> {
   const { flow } = connection
   flow.beginMessage(call, length)

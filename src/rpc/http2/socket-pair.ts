@@ -3,9 +3,9 @@ import type { Duplex } from 'node:stream'
 import type { RpcChannel, RpcServerOptions } from '../engine.ts'
 import type { RpcServiceTable } from '../handler.ts'
 import { RpcBufferBudget } from '../held-bytes.ts'
-import { InputReadScheduler } from '../listener/read-turns.ts'
+import { InputReadScheduler } from '../listener/input-read-scheduler.ts'
 import { routesOf } from '../route.ts'
-import { Http2Channel } from './client/channel.ts'
+import { Http2Channel } from './client/http2-channel.ts'
 import { Http2ServerConnection } from './server/server-connection.ts'
 
 /** The kernel reports the death of the other process, and a slow one must not be disconnected. */

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import type { Http2Stream } from './stream.ts'
+import type { Http2Stream } from './http2-stream.ts'
 
 const PLACES_FIRST = 16
 /** A random seed keeps a peer from choosing ids that collide. */
@@ -10,7 +10,7 @@ const SEED = randomInt(2 ** 32)
  * its table as streams come and go. Once V8 has promoted an old table, that table keeps every later
  * one alive, with its streams.
  */
-export class Http2StreamTable<S extends Http2Stream> {
+export class StreamTable<S extends Http2Stream> {
   #places: (S | undefined)[] = emptyPlaces(PLACES_FIRST)
   #size = 0
 

@@ -1,7 +1,7 @@
 import 'reflect-metadata'
 import { X509Crl } from '@peculiar/x509'
 import { errorText } from '../../base/index.ts'
-import { FileBackedValue } from './reloading-files.ts'
+import { FileBackedValue } from './file-backed-value.ts'
 
 /** A list of revoked certificates, PEM or DER; `onChange` is as for {@link FileBackedValue}. */
 export function openRevocationList(

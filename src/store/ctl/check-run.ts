@@ -3,7 +3,7 @@ import { method } from '../../proto/index.ts'
 import { CtlError } from './ctl-error.ts'
 import { quote } from './output/go-text.ts'
 import type { PutLoadReport } from './put-load.ts'
-import type { CtlCommandContext } from './session.ts'
+import type { CommandContext } from './command-context.ts'
 
 const defragmentMethod = method('etcdserverpb.Maintenance', 'Defragment')
 
@@ -20,7 +20,7 @@ export interface CtlCheckOptions {
 
 /** Runs `load` under a prefix that must be empty, then deletes the keys that it wrote. */
 export async function runCheck(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   ways: CtlCheckOptions,
   load: (clients: readonly Client[]) => Promise<PutLoadReport>,
 ): Promise<PutLoadReport> {
@@ -41,7 +41,7 @@ export async function runCheck(
 }
 
 async function cleanUp(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   client: Client,
   ways: CtlCheckOptions,
 ): Promise<void> {

@@ -1,6 +1,6 @@
 import { method, type Member } from '../../proto/index.ts'
 import { bool } from './args/flags.ts'
-import type { CtlCommandContext } from './session.ts'
+import type { CommandContext } from './command-context.ts'
 
 const listMethod = method('etcdserverpb.Cluster', 'MemberList')
 
@@ -9,7 +9,7 @@ export const CLUSTER = { cluster: bool('use all endpoints from the cluster membe
 
 /** Returns the configured endpoints or, with `all`, the client URLs of every member. */
 export async function clusterEndpoints(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   all: boolean,
 ): Promise<readonly string[]> {
   return all
@@ -19,7 +19,7 @@ export async function clusterEndpoints(
 
 /** The members for `--cluster`. A list that is not `linearizable` needs no quorum. */
 export async function listMembers(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   linearizable: boolean,
 ): Promise<readonly Member[]> {
   const says = (text: string): string =>

@@ -1,6 +1,6 @@
 import type { CtlFlagValues, CtlFlagSpecs } from './args/flags.ts'
 import type { CtlIo } from './io.ts'
-import type { CtlCommandContext } from './session.ts'
+import type { CommandContext } from './command-context.ts'
 
 /** One call of a command. */
 export interface CtlInvocation<F extends CtlFlagSpecs = CtlFlagSpecs> {
@@ -10,7 +10,7 @@ export interface CtlInvocation<F extends CtlFlagSpecs = CtlFlagSpecs> {
   readonly flags: CtlFlagValues<F>
   /** The names of the flags that were given. */
   readonly given: ReadonlySet<string>
-  readonly ctl: CtlCommandContext
+  readonly ctl: CommandContext
   readonly program: CtlCommandTree
 }
 

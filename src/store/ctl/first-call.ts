@@ -1,12 +1,12 @@
 import type { RequestOptions } from '../../client/index.ts'
-import type { CtlCommandContext } from './session.ts'
+import type { CommandContext } from './command-context.ts'
 
 /**
  * Makes the first call of a long-running command without a deadline, as etcdctl does. Prints a
  * warning if the call takes longer than `--command-timeout`.
  */
 export async function withoutDeadline<T>(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   call: (options: RequestOptions) => Promise<T>,
 ): Promise<T> {
   const late = ctl.deps.clock.after(ctl.globals.commandTimeout, () => {

@@ -18,6 +18,6 @@
 export { discover, readTls, toUrl } from './connection.ts'
 export { textOf } from './output/go-text.ts'
 export { processIo, type CtlIo } from './io.ts'
-export { readLogin } from './session.ts'
+export { readLogin } from './command-context.ts'
 export { runCtl, withCtlClient } from './run-ctl.ts'
 export { reportJson, roleText } from './commands/status.ts'

@@ -1,7 +1,7 @@
 import type { Client } from '../../client/index.ts'
 import { openConnection } from './connection.ts'
 import { bool, text, type CtlFlagValues } from './args/flags.ts'
-import { readLogin, type CtlCommandContext } from './session.ts'
+import { readLogin, type CommandContext } from './command-context.ts'
 
 /** Connection flags for the second cluster of `make-mirror` and `migrate`. */
 export const OTHER_FLAGS = {
@@ -15,7 +15,7 @@ export const OTHER_FLAGS = {
 
 /** Connects to the second cluster. Settings outside {@link OTHER_FLAGS} are the global ones. */
 export async function openOther(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   endpoint: string,
   flags: CtlFlagValues<typeof OTHER_FLAGS>,
 ): Promise<Client> {

@@ -1,12 +1,12 @@
 import { method, type Init, type RangeRequest, type RangeResponse } from '../../proto/index.ts'
 import { callFailure } from './failure.ts'
-import type { CtlCommandContext } from './session.ts'
+import type { CommandContext } from './command-context.ts'
 
 const rangeStreamMethod = method('etcdserverpb.KV', 'RangeStream')
 
 /** Reads a range with the RangeStream RPC and joins the chunks into one response. */
 export async function joinRange(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   request: Init<RangeRequest>,
 ): Promise<RangeResponse> {
   const client = await ctl.client()

@@ -11,7 +11,7 @@ import { printHints } from './hints/print-hints.ts'
 import { withEscapedWarnings, type CtlIo } from './io.ts'
 import { loadProgram } from './load-program.ts'
 import { parse, type ParsedCtlArguments } from './args/parse.ts'
-import { CtlCommandContext } from './session.ts'
+import { CommandContext } from './command-context.ts'
 
 /** Runs one command to its end and resolves with etcdctl's exit code for it. Never rejects. */
 export async function runCtl(
@@ -20,14 +20,14 @@ export async function runCtl(
   deps: CtlDeps,
 ): Promise<number> {
   const io = withEscapedWarnings(streams)
-  let ctl: CtlCommandContext | undefined
+  let ctl: CommandContext | undefined
   try {
     const root = await loadProgram(args)
     const parsed = parse(root, args)
     const readGlobals = (log: Log): CtlGlobalFlags => {
       return withEnvironment(parsed.flags, parsed.given, io.env, log)
     }
-    ctl = new CtlCommandContext(io, readGlobals, deps)
+    ctl = new CommandContext(io, readGlobals, deps)
     await run(root, parsed, ctl)
     return 0
   } catch (error) {
@@ -45,7 +45,7 @@ export async function withCtlClient<Result>(
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   const { flags, given } = parse(await loadProgram([]), [])
-  const ctl = new CtlCommandContext(io, (log) => withEnvironment(flags, given, io.env, log), deps)
+  const ctl = new CommandContext(io, (log) => withEnvironment(flags, given, io.env, log), deps)
   try {
     return await use(await ctl.client())
   } finally {
@@ -56,7 +56,7 @@ export async function withCtlClient<Result>(
 async function run(
   root: CtlCommand,
   parsed: ParsedCtlArguments,
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
 ): Promise<void> {
   const { io, deps } = ctl
   const { path, args, afterDashes, flags, given, help } = parsed

@@ -2,7 +2,7 @@ import { aborted } from '../../base/index.ts'
 import type { Client } from '../../client/index.ts'
 import { CtlError } from './ctl-error.ts'
 import { withoutDeadline } from './first-call.ts'
-import type { CtlCommandContext } from './session.ts'
+import type { CommandContext } from './command-context.ts'
 
 /** A lease that is being kept alive, as `lock` and `elect` use it. */
 export interface CtlKeptAliveLease {
@@ -18,7 +18,7 @@ export interface CtlKeptAliveLease {
 
 /** Runs `use` with a new lease of `ttl` seconds, and revokes the lease afterwards. */
 export async function withLease(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   ttl: number,
   use: (session: CtlKeptAliveLease) => Promise<void>,
 ): Promise<void> {

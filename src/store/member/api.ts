@@ -1,6 +1,6 @@
-import type { ApplyReply, EtcdMoveApplier, RecordJournal } from '../state/apply/index.ts'
+import type { ApplyReply, MoveApplier, RecordJournal } from '../state/apply/index.ts'
 import type { AuthStore, RequestAuthor } from '../state/auth/index.ts'
-import { KeelsonError, type DiskStoreReadView, type SyncListenerPromise } from '../../base/index.ts'
+import { KeelsonError, type DiskStoreReadView, type Later } from '../../base/index.ts'
 import type { StoreIdentity, TermHistory } from '../../base/index.ts'
 import type {
   Encodable,
@@ -13,7 +13,7 @@ import type {
 import type { Lessor } from '../state/lease/index.ts'
 import type { HistoryHash, MvccStore, WatchHub } from '../state/mvcc/index.ts'
 import type { LoadCaller } from './load/accounts.ts'
-import type { LoadLedger } from './load/ledger.ts'
+import type { LoadLedger } from './load/load-ledger.ts'
 import type { MemberLoadAnswer, MemberLoadReport } from './load/report.ts'
 import type { MemberMetrics, MemberStatus } from './metrics/member-metrics.ts'
 
@@ -106,7 +106,7 @@ export interface Member {
   readonly lessor: Lessor
   readonly auth: AuthStore
   /** The move from another etcd with which the cluster began, if it did. */
-  readonly move: Pick<EtcdMoveApplier, 'record' | 'isUnderWay'>
+  readonly move: Pick<MoveApplier, 'record' | 'isUnderWay'>
   /** The latest changes of leases, users and roles. */
   readonly journal: Pick<RecordJournal, 'after' | 'keep'>
   /** Counts the costs of clients and prefixes, and applies the operator's limits. */
@@ -133,9 +133,9 @@ export interface Member {
    * timeout or `leaderChanged` the request may still be applied. After `cancelled` it was never
    * proposed.
    */
-  propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply>
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply>
   /** Settles when everything acknowledged before the call is applied here (ReadIndex, batched). */
-  linearizable(): SyncListenerPromise<void>
+  linearizable(): Later<void>
   /** Resolves when the compaction at `revision` has finished on this member and is durable. */
   compacted(revision: number, signal: AbortSignal): Promise<void>
   /** Renews a lease on the leader. Returns the new TTL in seconds; throws LeaseError. */

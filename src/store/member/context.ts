@@ -1,6 +1,6 @@
 import type { PeerTransport } from '../raft/transport/index.ts'
 import type { MemberIdentity } from './api.ts'
-import type { MemberStorage } from './disk/storage.ts'
+import type { MemberStorage } from './disk/member-storage.ts'
 import type { IdentityKeeper } from './identity/identity-keeper.ts'
 import type { MemberOptions, MemberDeps } from './options.ts'
 

@@ -1,24 +1,24 @@
 import type { Raft } from '../raft/core/index.ts'
 import type { PeerTransportHandlers } from '../raft/transport/index.ts'
-import type { RaftLeaderRpcRouter } from './loop/leader-calls.ts'
-import type { MembershipManager } from './membership/own-membership.ts'
+import type { LeaderCalls } from './loop/leader-calls.ts'
+import type { OwnMembership } from './membership/own-membership.ts'
 import type { StoreGuard } from './membership/store-guard.ts'
 import type { IdentityKeeper } from './identity/identity-keeper.ts'
-import type { RaftPeerRpcRouter } from './loop/peer-calls.ts'
+import type { PeerCalls } from './loop/peer-calls.ts'
 import type { Replication } from './loop/replication.ts'
 import { answerRebuild, type RebuildDonorMember } from './repair/rebuild-member.ts'
-import type { MemberUpkeepTasks } from './upkeep/upkeep.ts'
+import type { Upkeep } from './upkeep/upkeep.ts'
 
 /** The parts of a member that handle peer traffic. */
 export interface PeerTrafficComponents {
   readonly raft: Pick<Raft, 'hears'>
   readonly replication: Replication
-  readonly leaderCalls: RaftLeaderRpcRouter
-  readonly peerCalls: RaftPeerRpcRouter
-  readonly membership: MembershipManager
+  readonly leaderCalls: LeaderCalls
+  readonly peerCalls: PeerCalls
+  readonly membership: OwnMembership
   readonly identityKeeper: IdentityKeeper
   readonly storeGuard: StoreGuard
-  readonly upkeep: MemberUpkeepTasks
+  readonly upkeep: Upkeep
   readonly source: RebuildDonorMember
 }
 

@@ -1,4 +1,4 @@
-import type { DiskStoreReadView, SyncListenerPromise } from '../../base/index.ts'
+import type { DiskStoreReadView, Later } from '../../base/index.ts'
 import type {
   Encodable,
   LeaseTimeToLiveResponse,
@@ -6,7 +6,7 @@ import type {
 } from '../../proto/index.ts'
 import type { RaftLogReader, Raft, SnapshotMeta } from '../raft/core/index.ts'
 import type { PeerTransportHandlers, RaftPeerLinkStatus } from '../raft/transport/index.ts'
-import type { ApplyReply, EtcdMoveApplier, RecordJournal } from '../state/apply/index.ts'
+import type { ApplyReply, MoveApplier, RecordJournal } from '../state/apply/index.ts'
 import type { Lessor } from '../state/lease/index.ts'
 import type { MvccStore, WatchHub } from '../state/mvcc/index.ts'
 import type {
@@ -20,28 +20,28 @@ import type {
 import type { MemberContext } from './context.ts'
 import { isDamage } from './disk/open-member.ts'
 import { stateMeta, type OpenedStateMachine } from './disk/state.ts'
-import type { MemberStorage } from './disk/storage.ts'
-import { LoadLedger } from './load/ledger.ts'
+import type { MemberStorage } from './disk/member-storage.ts'
+import { LoadLedger } from './load/load-ledger.ts'
 import type { MemberLoadAnswer, MemberLoadReport } from './load/report.ts'
 import { ledgerViewOf } from './load/state-view.ts'
-import { MembershipManager } from './membership/own-membership.ts'
+import { OwnMembership } from './membership/own-membership.ts'
 import { StoreGuard } from './membership/store-guard.ts'
-import { MemberRunState } from './loop/run-state.ts'
+import { RunState } from './loop/run-state.ts'
 import { CLOCK_CALL } from './loop/cluster-clock.ts'
-import { RaftLeaderRpcRouter } from './loop/leader-calls.ts'
-import { RaftPeerRpcRouter } from './loop/peer-calls.ts'
+import { LeaderCalls } from './loop/leader-calls.ts'
+import { PeerCalls } from './loop/peer-calls.ts'
 import { peerEvents } from './peer-events.ts'
-import { RaftProposalAdmitter } from './loop/proposer.ts'
+import { Proposer } from './loop/proposer.ts'
 import { Replication, type ReplicationEvents } from './loop/replication.ts'
-import type { RaftSnapshotTransfer } from './loop/snapshot-transfer.ts'
-import { readsSpans, WideTxnProposer } from './loop/wide-txns.ts'
+import type { SnapshotTransfer } from './loop/snapshot-transfer.ts'
+import { readsSpans, WideTxns } from './loop/wide-txns.ts'
 import { storeMetrics, type MemberMetrics, type MemberStatus } from './metrics/member-metrics.ts'
-import { StorageHousekeeper } from './upkeep/housekeeper.ts'
+import { Housekeeper } from './upkeep/housekeeper.ts'
 import { Leases } from './upkeep/leases.ts'
 import { FloodBrake } from './upkeep/flood-brake.ts'
-import { LoadReporter } from './upkeep/load-reports.ts'
-import { MemberUpkeepTasks } from './upkeep/upkeep.ts'
-import { WatchHubDriver } from './upkeep/watch-pump.ts'
+import { LoadReporter } from './upkeep/load-reporter.ts'
+import { Upkeep } from './upkeep/upkeep.ts'
+import { WatchPump } from './upkeep/watch-pump.ts'
 
 /**
  * One running member. It delegates the {@link Member} interface to its parts, routes replication's
@@ -51,22 +51,22 @@ export class RunningMember implements Member {
   readonly identity: MemberIdentity
   readonly deps: MemberContext['deps']
   readonly options: MemberContext['options']
-  readonly membership: MembershipManager
-  readonly upkeep: MemberUpkeepTasks
+  readonly membership: OwnMembership
+  readonly upkeep: Upkeep
   readonly load: LoadLedger
-  readonly peerCalls: RaftPeerRpcRouter
+  readonly peerCalls: PeerCalls
   /** The handlers that the peer transport calls. */
   readonly peerEvents: PeerTransportHandlers
   readonly #context: MemberContext
   readonly #storage: MemberStorage
   readonly #raft: Raft
-  readonly #runState: MemberRunState
+  readonly #runState: RunState
   readonly #replication: Replication
-  readonly #watches: WatchHubDriver
-  readonly #keeper: StorageHousekeeper
+  readonly #watches: WatchPump
+  readonly #keeper: Housekeeper
   readonly #leases: Leases
-  readonly #proposer: RaftProposalAdmitter
-  readonly #wideTxns: WideTxnProposer
+  readonly #proposer: Proposer
+  readonly #wideTxns: WideTxns
   readonly #loadReports: LoadReporter
   readonly #floodBrake: FloodBrake
   readonly #storeGuard: StoreGuard
@@ -81,31 +81,31 @@ export class RunningMember implements Member {
     this.#context = context
     this.#storage = context.storage
     this.#raft = raft
-    this.#runState = new MemberRunState((reason) => this.#halt(reason), onFatal)
+    this.#runState = new RunState((reason) => this.#halt(reason), onFatal)
     this.load = new LoadLedger(context.deps.clock, {
       ...ledgerViewOf(this),
       askPeers: () => this.#loadReports.lightestOfPeers(),
     })
     const events = this.#replicationEvents()
     const replication = new Replication(context, raft, this.#runState, events, this.load.mix)
-    const leaderCalls = new RaftLeaderRpcRouter(context, replication, () => this.leading)
+    const leaderCalls = new LeaderCalls(context, replication, () => this.leading)
     this.#replication = replication
-    this.#watches = new WatchHubDriver(context.deps.clock, this.store, (error) =>
+    this.#watches = new WatchPump(context.deps.clock, this.store, (error) =>
       replication.fatal(error),
     )
-    this.#keeper = new StorageHousekeeper(context, replication, () => this.upkeep.space.isAmple)
+    this.#keeper = new Housekeeper(context, replication, () => this.upkeep.space.isAmple)
     this.#leases = new Leases(context, this, leaderCalls)
-    this.upkeep = new MemberUpkeepTasks(context, this, this.#keeper)
-    this.#proposer = new RaftProposalAdmitter(context, replication, this.upkeep.quota, this.load)
-    this.membership = new MembershipManager({
+    this.upkeep = new Upkeep(context, this, this.#keeper)
+    this.#proposer = new Proposer(context, replication, this.upkeep.quota, this.load)
+    this.membership = new OwnMembership({
       ...context,
       replication,
       leaderCalls,
       keeper: this.#keeper,
     })
-    this.peerCalls = new RaftPeerRpcRouter(context.transport, context.options.laterPeerCalls)
+    this.peerCalls = new PeerCalls(context.transport, context.options.laterPeerCalls)
     this.peerCalls.serve(CLOCK_CALL, () => replication.clusterClock.answer())
-    this.#wideTxns = new WideTxnProposer(context, this.#proposer, this.peerCalls)
+    this.#wideTxns = new WideTxns(context, this.#proposer, this.peerCalls)
     this.#loadReports = new LoadReporter(context, this, replication, this.peerCalls)
     this.#floodBrake = new FloodBrake(context, replication, this.peerCalls, this.load.mix)
     this.#storeGuard = new StoreGuard(context, replication)
@@ -139,7 +139,7 @@ export class RunningMember implements Member {
     return this.#storage.raftLog
   }
 
-  get snapshots(): RaftSnapshotTransfer {
+  get snapshots(): SnapshotTransfer {
     return this.#replication.snapshots
   }
 
@@ -155,7 +155,7 @@ export class RunningMember implements Member {
     return this.#storage.machine.auth
   }
 
-  get move(): EtcdMoveApplier {
+  get move(): MoveApplier {
     return this.#storage.machine.move
   }
 
@@ -207,12 +207,12 @@ export class RunningMember implements Member {
     return this.#replication.loop.onLeaderChange(listener)
   }
 
-  propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply> {
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
     const mayBeWide = request.txn !== undefined && readsSpans(request.txn)
     return (mayBeWide ? this.#wideTxns : this.#proposer).propose(request, caller)
   }
 
-  linearizable(): SyncListenerPromise<void> {
+  linearizable(): Later<void> {
     return this.#replication.linearizable()
   }
 

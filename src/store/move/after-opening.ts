@@ -1,8 +1,8 @@
 import { showId } from '../../base/index.ts'
 import { AlarmAction } from '../../proto/index.ts'
 import { attemptOf } from './fence.ts'
-import { withSource } from './source.ts'
-import type { EtcdMoveHost } from './target.ts'
+import { withSource } from './source-client.ts'
+import type { EtcdMoveHost } from './move-target.ts'
 
 /** Says so if a member of the source runs again, at an address that Keelson has not taken. */
 export async function returnedSource(

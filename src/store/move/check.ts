@@ -13,7 +13,7 @@ import { bindFailures, handshakeFailure, readRoom, readSource } from './facts.ts
 import { judgeAddresses, judgeCertificates, judgeFlags } from './findings.ts'
 import { judgeLimits, judgeListeners, judgeRoom, judgeSource } from './findings.ts'
 import { judgeLogins, readLogins } from './logins.ts'
-import { problemText, withSource, type SourceEtcdClient } from './source.ts'
+import { problemText, withSource, type SourceClient } from './source-client.ts'
 import type { HealthFinding } from '../../base/health/finding.ts'
 import { verdictsOf } from '../health/codes.ts'
 
@@ -55,7 +55,7 @@ export async function checkMove(
 }
 
 async function checkAgainst(
-  source: SourceEtcdClient,
+  source: SourceClient,
   flags: MemberSettings,
   following: EtcdMoveCopyState | undefined,
 ): Promise<readonly HealthFinding[]> {

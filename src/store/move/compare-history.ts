@@ -1,18 +1,18 @@
 // A restore of etcd keeps its cluster id and uses its revisions again. The copy may then have the
 // same keys as etcd, and yet serve older versions that etcd has discarded.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { BackupKeyWrite, EtcdDatabaseReader } from '../snapshot/index.ts'
+import type { BackupKeyWrite, EtcdDatabase } from '../snapshot/index.ts'
 import { bytesToLatin1 } from '../../base/index.ts'
 import { isCompacted } from '../../client/index.ts'
 import { readHistory, readKey, type MvccStore } from '../state/mvcc/index.ts'
 import { compactedMeanwhile, compareKeys, isEqual, keyDiffers, TXN_KEYS } from './compare.ts'
 import { SLICE_MS } from './import-snapshot.ts'
-import type { SourceEtcdClient } from './source.ts'
-import type { EtcdMoveTarget } from './target.ts'
+import type { SourceClient } from './source-client.ts'
+import type { MoveTarget } from './move-target.ts'
 
 /** Reads some writes of one revision back from the source, unless a side has compacted it. */
 export async function spotCheck(
-  source: SourceEtcdClient,
+  source: SourceClient,
   store: MvccStore,
   revision: number,
 ): Promise<void> {
@@ -30,8 +30,8 @@ export async function spotCheck(
  * snapshot's revision. `checkWanted` is called between slices of the work.
  */
 export async function compareHistory(
-  snapshot: EtcdDatabaseReader,
-  target: EtcdMoveTarget,
+  snapshot: EtcdDatabase,
+  target: MoveTarget,
   checkWanted: () => void,
 ): Promise<void> {
   const { store } = target.member

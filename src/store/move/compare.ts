@@ -3,8 +3,8 @@ import { bytesToLatin1, bytesToText, equalBytes, latin1ToBytes } from '../../bas
 import type { KeyValue } from '../../proto/index.ts'
 import { keyPages, liveKeys, readHistory, readKey, type MvccStore } from '../state/mvcc/index.ts'
 import { MoveError } from './protocol.ts'
-import { RANGE, TXN, ZERO, type SourceEtcdClient } from './source.ts'
-import type { EtcdMoveTarget } from './target.ts'
+import { RANGE, TXN, ZERO, type SourceClient } from './source-client.ts'
+import type { MoveTarget } from './move-target.ts'
 
 // The keys are read back from etcd and compared field by field. Its HashKV would be shorter, but
 // it blocks etcd's writes while it reads the whole database, and names no key.
@@ -25,8 +25,8 @@ export type MoveComparisonRetrier = (compare: () => Promise<void>) => Promise<vo
 
 /** Compares every key, each page at the revision of its moment. Returns the largest key. */
 export async function compareAll(
-  source: SourceEtcdClient,
-  target: EtcdMoveTarget,
+  source: SourceClient,
+  target: MoveTarget,
   attempt: MoveComparisonRetrier,
 ): Promise<KeyWithValueSize> {
   const { store } = target.member
@@ -55,7 +55,7 @@ export async function compareAll(
 
 /** Compares the keys that were written or deleted after `revision`. Returns how many there are. */
 export async function compareChanged(
-  source: SourceEtcdClient,
+  source: SourceClient,
   store: MvccStore,
   revision: number,
   attempt: MoveComparisonRetrier,
@@ -98,7 +98,7 @@ async function changedKeys(store: MvccStore, after: number): Promise<readonly st
 
 /** Compares at most {@link TXN_KEYS} sorted keys. */
 export async function compareKeys(
-  source: SourceEtcdClient,
+  source: SourceClient,
   store: MvccStore,
   keys: readonly string[],
   revision: number = store.revision,

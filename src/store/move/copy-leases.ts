@@ -1,6 +1,6 @@
 import { UNKNOWN_TTL } from '../state/apply/index.ts'
-import type { SourceEtcdClient } from './source.ts'
-import type { EtcdMoveTarget } from './target.ts'
+import type { SourceClient } from './source-client.ts'
+import type { MoveTarget } from './move-target.ts'
 
 /** Leases that are asked for at once, and go into one entry. */
 const AT_ONCE = 256
@@ -10,8 +10,8 @@ const AT_ONCE = 256
  * TTL is known is not asked for again, unless there are so few that it costs no time.
  */
 export async function copyLeases(
-  source: SourceEtcdClient,
-  target: EtcdMoveTarget,
+  source: SourceClient,
+  target: MoveTarget,
   which: 'all' | 'new',
 ): Promise<number> {
   const { lessor } = target.member

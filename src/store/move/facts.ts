@@ -14,7 +14,7 @@ import { serverTls } from '../settings/options/server-tls.ts'
 import { readPage } from '../health/read-metrics.ts'
 import type { MemberFlagName, MemberSettings } from '../settings/member-settings.ts'
 import { MoveError } from './protocol.ts'
-import { RANGE, TXN, ZERO, type SourceEtcdClient } from './source.ts'
+import { RANGE, TXN, ZERO, type SourceClient } from './source-client.ts'
 import { callFailure, refusesConnections } from './stop-probe.ts'
 
 const ROLE_LIST = method('etcdserverpb.Auth', 'RoleList')
@@ -68,7 +68,7 @@ export interface BindFailure {
 
 /** Reads and tries the source, without a change to it. */
 export async function readSource(
-  source: SourceEtcdClient,
+  source: SourceClient,
   flags: MemberSettings,
 ): Promise<MoveSourceFacts> {
   const { cluster, revision } = await source.head()
@@ -108,7 +108,7 @@ export async function readSource(
 
 /** Finds the URL at which each member answers as itself. Rejects for a mix of clusters. */
 export async function findMembers(
-  source: SourceEtcdClient,
+  source: SourceClient,
   cluster: string,
 ): Promise<ProbedSourceMember[]> {
   const { client } = source

@@ -1,7 +1,7 @@
 import { bytesText } from '../../base/index.ts'
 import type { KeyValue } from '../../proto/index.ts'
 import { MoveError } from './protocol.ts'
-import type { EtcdMoveTarget } from './target.ts'
+import type { MoveTarget } from './move-target.ts'
 
 /** An entry is full at this size, which a member applies in a few milliseconds. */
 const ENTRY_BYTES = 512 * 1024
@@ -18,10 +18,10 @@ export interface SourceEtcdHistoryWrite {
 }
 
 /** Gathers the source's revisions into entries of the log, with a bound on those in flight. */
-export class MoveHistoryWriter {
+export class HistoryWriter {
   /** The latest revision that was added. */
   revision: number
-  readonly #target: EtcdMoveTarget
+  readonly #target: MoveTarget
   readonly #compactRevision: number
   readonly #failure = new AbortController()
   readonly #inFlight = new Set<Promise<void>>()
@@ -30,7 +30,7 @@ export class MoveHistoryWriter {
   #bytes = 0
 
   /** Writes may be missing up to `compactRevision`. */
-  constructor(target: EtcdMoveTarget, compactRevision = 0) {
+  constructor(target: MoveTarget, compactRevision = 0) {
     this.#target = target
     this.#compactRevision = compactRevision
     this.revision = this.#proposedRevision = target.member.store.revision

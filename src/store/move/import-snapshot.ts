@@ -1,13 +1,13 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { SnapshotDbFileReader, EtcdDatabaseReader, receiveBackup } from '../snapshot/index.ts'
+import { SnapshotFileReader, EtcdDatabase, receiveBackup } from '../snapshot/index.ts'
 import { bytesToLatin1, EMPTY_BYTES, latin1ToBytes } from '../../base/index.ts'
 import { namesIn } from '../member/index.ts'
 import { keyPages, liveKeys } from '../state/mvcc/index.ts'
-import { MoveHistoryWriter, type SourceEtcdHistoryWrite } from './history-writer.ts'
-import type { SourceEtcdClient } from './source.ts'
-import type { EtcdMoveTarget } from './target.ts'
+import { HistoryWriter, type SourceEtcdHistoryWrite } from './history-writer.ts'
+import type { SourceClient } from './source-client.ts'
+import type { MoveTarget } from './move-target.ts'
 
 /** The name prefix of a folder that holds a download. */
 const DOWNLOAD = 'move-snapshot-'
@@ -23,9 +23,9 @@ export async function removeDownloads(folder: string): Promise<void> {
 
 /** Downloads the source's snapshot, checks its SHA-256, and deletes it after `work`. */
 export async function withSnapshot(
-  source: SourceEtcdClient,
-  target: EtcdMoveTarget,
-  work: (snapshot: EtcdDatabaseReader) => Promise<void>,
+  source: SourceClient,
+  target: MoveTarget,
+  work: (snapshot: EtcdDatabase) => Promise<void>,
 ): Promise<void> {
   const folder = await mkdtemp(join(target.folder, DOWNLOAD))
   try {
@@ -33,9 +33,9 @@ export async function withSnapshot(
     await receiveBackup(source.client.snapshot(), path, (done, total) => {
       target.progress = { what: "downloading etcd's snapshot", done, total }
     })
-    const file = await SnapshotDbFileReader.open(path)
+    const file = await SnapshotFileReader.open(path)
     try {
-      await work(new EtcdDatabaseReader(file))
+      await work(new EtcdDatabase(file))
     } finally {
       await file.close()
     }
@@ -50,11 +50,11 @@ export async function withSnapshot(
  * continues another leader's import, and bridges revisions that the source has compacted.
  */
 export async function importHistory(
-  snapshot: EtcdDatabaseReader,
-  target: EtcdMoveTarget,
+  snapshot: EtcdDatabase,
+  target: MoveTarget,
 ): Promise<void> {
   const compacted = Math.max(snapshot.compactRevision(), 0)
-  const writer = new MoveHistoryWriter(target, compacted)
+  const writer = new HistoryWriter(target, compacted)
   const after = writer.revision
   // Their deletes go into the first missing revision, which no client can read any more.
   let vanished = compacted > after ? await vanishedKeys(snapshot, target) : []
@@ -90,8 +90,8 @@ export async function importHistory(
 
 /** The store's keys that were deleted before the snapshot's compaction, which left no trace. */
 async function vanishedKeys(
-  snapshot: EtcdDatabaseReader,
-  target: EtcdMoveTarget,
+  snapshot: EtcdDatabase,
+  target: MoveTarget,
 ): Promise<readonly Uint8Array[]> {
   const compacted = snapshot.compactRevision()
   const keys = new Set<string>()
@@ -109,7 +109,7 @@ async function vanishedKeys(
 /** Reads for a few milliseconds at a time, so that the leader keeps sending heartbeats. */
 async function* inSlices<Item>(
   items: Iterable<Item>,
-  { signal }: EtcdMoveTarget,
+  { signal }: MoveTarget,
 ): AsyncGenerator<Item[]> {
   let slice: Item[] = []
   let end = performance.now() + SLICE_MS

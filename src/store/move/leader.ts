@@ -2,8 +2,8 @@ import { backoffMs, nap, type BackoffDelays } from '../../base/index.ts'
 import { realClock } from '../../os/index.ts'
 import { maySucceed, type EtcdMoveRecord } from '../state/apply/index.ts'
 import { spotCheck } from './compare-history.ts'
-import { EtcdMoveHistoryCopier } from './copier.ts'
-import { MoveCutOver, usersChanged, type CutOverPrepareOptions } from './cut-over.ts'
+import { HistoryCopier } from './history-copier.ts'
+import { MoveCutOver, usersChanged, type CutOverPrepareOptions } from './move-cut-over.ts'
 import { alarmText, attemptOf } from './fence.ts'
 import {
   hasCopy,
@@ -13,8 +13,8 @@ import {
   type EtcdMoveStatus,
 } from './protocol.ts'
 import type { EtcdMoveCommandRequest, SourceMemberState } from './protocol.ts'
-import { isAccessRefused, problemText, withSource, type SourceEtcdClient } from './source.ts'
-import { EtcdMoveTarget, type EtcdMoveHost } from './target.ts'
+import { isAccessRefused, problemText, withSource, type SourceClient } from './source-client.ts'
+import { MoveTarget, type EtcdMoveHost } from './move-target.ts'
 
 const FIRST: EtcdMoveRecord = { phase: 'connecting', source: '', attempt: 0 }
 const SURVEY_MS = 1000
@@ -40,8 +40,8 @@ export interface EtcdMoveCoordinatorHost extends Pick<CutOverPrepareOptions, 'ch
 /** Drives a move for one term. */
 export class MoveLeader {
   readonly #ending = new AbortController()
-  readonly #target: EtcdMoveTarget
-  readonly #copier: EtcdMoveHistoryCopier
+  readonly #target: MoveTarget
+  readonly #copier: HistoryCopier
   readonly #service: EtcdMoveCoordinatorHost
   readonly #wake = { copy: () => {}, control: () => {} }
   #order: CutOverRequest | undefined
@@ -57,9 +57,9 @@ export class MoveLeader {
   #surveyedRevision: number
 
   constructor(host: EtcdMoveHost, service: EtcdMoveCoordinatorHost) {
-    this.#target = new EtcdMoveTarget(host, this.#ending.signal)
+    this.#target = new MoveTarget(host, this.#ending.signal)
     this.#surveyedRevision = host.member.store.revision
-    this.#copier = new EtcdMoveHistoryCopier(this.#target)
+    this.#copier = new HistoryCopier(this.#target)
     this.#service = service
     void this.#keep('copy', (source) => this.#copier.run(source))
     void this.#keep('control', (source) => this.#control(source))
@@ -135,7 +135,7 @@ export class MoveLeader {
   /** Repeats `work` after each failure, on a new connection. */
   async #keep(
     name: 'copy' | 'control',
-    work: (source: SourceEtcdClient) => Promise<void>,
+    work: (source: SourceClient) => Promise<void>,
   ): Promise<void> {
     const { flags, log, signal } = this.#target
     for (let failures = 1; !signal.aborted; failures++) {
@@ -163,7 +163,7 @@ export class MoveLeader {
     return nap(realClock, ms, this.#target.signal, (wake) => (this.#wake[name] = wake))
   }
 
-  async #control(source: SourceEtcdClient): Promise<void> {
+  async #control(source: SourceClient): Promise<void> {
     while (!this.#target.signal.aborted) {
       const { record } = this.#target
       const order = record?.phase === 'following' ? this.#orderFor(record.attempt + 1) : undefined
@@ -177,7 +177,7 @@ export class MoveLeader {
   }
 
   /** Between cut-overs: measures the lag, lifts old fences and repeats the source's compactions. */
-  async #survey(source: SourceEtcdClient, record: EtcdMoveRecord): Promise<void> {
+  async #survey(source: SourceClient, record: EtcdMoveRecord): Promise<void> {
     const { store } = this.#target.member
     const wasAway = this.#sourceRevision === undefined
     const revision = await this.#checkContinuity(source, record)
@@ -197,7 +197,7 @@ export class MoveLeader {
    * Returns the source's revision. A sign of a restore goes into the record, because the sign is
    * gone once the source has passed the copy again, while the difference stays.
    */
-  async #checkContinuity(source: SourceEtcdClient, record: EtcdMoveRecord): Promise<number> {
+  async #checkContinuity(source: SourceClient, record: EtcdMoveRecord): Promise<number> {
     const { store } = this.#target.member
     const copied = store.revision
     const mayRecord = record.phase === 'following' && record.difference === undefined
@@ -219,7 +219,7 @@ export class MoveLeader {
   }
 
   /** Lifts the fences of all cut-overs up to `ended`, and reads the alarms back. */
-  async #liftFences(source: SourceEtcdClient, ended: number): Promise<void> {
+  async #liftFences(source: SourceClient, ended: number): Promise<void> {
     const { clusterId } = this.#target.member.identity
     const alarms = await source.alarms()
     const fence = alarms.find((alarm) => (attemptOf(clusterId, alarm) ?? Infinity) <= ended)
@@ -234,7 +234,7 @@ export class MoveLeader {
 
   /** Takes a cut-over to its next phase, or ends it. */
   async #step(
-    source: SourceEtcdClient,
+    source: SourceClient,
     record: EtcdMoveRecord,
     order: CutOverRequest | undefined,
   ): Promise<void> {

@@ -6,7 +6,7 @@ import { RpcError, type RpcClientTls } from '../../rpc/index.ts'
 import { authOptions } from '../settings/options/auth-options.ts'
 import type { MemberSettings } from '../settings/member-settings.ts'
 import type { ProbedSourceMember, MoveSourceFacts } from './facts.ts'
-import type { SourceEtcdClient } from './source.ts'
+import type { SourceClient } from './source-client.ts'
 import type { HealthFinding } from '../../base/health/finding.ts'
 import { notChecked } from '../../base/health/finding.ts'
 import { verdictsOf } from '../health/codes.ts'
@@ -28,7 +28,7 @@ export interface SourceEtcdTokenFacts {
 
 /** Undefined if the source has no authentication. */
 export async function readLogins(
-  source: SourceEtcdClient,
+  source: SourceClient,
   { members, args }: MoveSourceFacts,
   flags: MemberSettings,
 ): Promise<SourceEtcdTokenFacts | undefined> {
@@ -45,7 +45,7 @@ export async function readLogins(
 
 /** A simple token lives only in the memory of etcd's members. A JWT needs the same key here. */
 async function acceptsTokens(
-  source: SourceEtcdClient,
+  source: SourceClient,
   args: readonly string[] | undefined,
   flags: MemberSettings,
 ): Promise<boolean | undefined> {

@@ -23,11 +23,11 @@ import type {
   EtcdMoveCommandRequest,
   SourceMemberState,
 } from './protocol.ts'
-import { sourceTls, withSource } from './source.ts'
+import { sourceTls, withSource } from './source-client.ts'
 import { SourceStopProbe } from './stop-probe.ts'
-import type { EtcdMoveHost } from './target.ts'
-import { ClientWaitingRoom } from './waiting-room.ts'
-import { CutOverProofValidity } from './witness.ts'
+import type { EtcdMoveHost } from './move-target.ts'
+import { WaitingRoom } from './waiting-room.ts'
+import { CutOverProofValidity } from './cut-over-proof-validity.ts'
 import type { HealthFinding } from '../../base/health/finding.ts'
 import { findingText } from '../../base/health/finding.ts'
 
@@ -56,7 +56,7 @@ export class EtcdMoveService {
   #probes: { readonly attempt: number; readonly all: readonly SourceStopProbe[] } | undefined
   #problem: string | undefined
   readonly #witness = new CutOverProofValidity()
-  readonly #room = new ClientWaitingRoom()
+  readonly #room = new WaitingRoom()
   #isServing = false
   #askedAt = -Infinity
 

@@ -5,8 +5,8 @@ import { ConnectionAcceptor, LINGER_MS } from '../../rpc/index.ts'
 import { acceptorOptions } from '../settings/options/listener-options.ts'
 import { dataDirOf } from '../settings/options/member-options.ts'
 import { bindFailures, findMembers, portOf, type ProbedSourceMember } from './facts.ts'
-import type { SourceEtcdClient } from './source.ts'
-import type { EtcdMoveHost } from './target.ts'
+import type { SourceClient } from './source-client.ts'
+import type { EtcdMoveHost } from './move-target.ts'
 
 /** Long enough to keep reconnects cheap, and short for a client that has no other connection. */
 const HOLD_MS = 2500
@@ -21,7 +21,7 @@ const GOAWAY = Buffer.from('0000080700000000000000000000000000', 'hex')
  * it would find the opened cluster minutes late, when its leases are gone. Here each connection
  * waits in its handshake, which then succeeds and ends at once. That resets the backoff.
  */
-export class ClientWaitingRoom {
+export class WaitingRoom {
   /** The addresses that it has bound. */
   readonly urls: string[] = []
   readonly #held = new Set<Socket>()
@@ -36,7 +36,7 @@ export class ClientWaitingRoom {
   /** Binds the client addresses that are not etcd's. Returns false if it cannot tell those yet. */
   async open(
     { flags, log }: EtcdMoveHost,
-    source: SourceEtcdClient,
+    source: SourceClient,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { cluster } = await source.head()

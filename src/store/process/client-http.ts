@@ -4,7 +4,7 @@ import { JsonGateway } from '../server/gateway/index.ts'
 import {
   CallTraces,
   debugPages,
-  MemberHttpEndpoints,
+  HttpEndpoints,
   type HttpEndpointsOptions,
 } from '../server/http/index.ts'
 import type { MemberSettings } from '../settings/member-settings.ts'
@@ -12,7 +12,7 @@ import type { MemberSettings } from '../settings/member-settings.ts'
 /** The handlers of the client port: the gRPC services and the HTTP/1 endpoints. */
 export interface ClientPortHandlers {
   readonly services: RpcServiceTable
-  readonly site: MemberHttpEndpoints
+  readonly site: HttpEndpoints
 }
 
 /** Creates the client port's handlers. `messageBytesMax` is gRPC's limit, for the gateway. */
@@ -42,6 +42,6 @@ export function openClientSite(
     : {}
   return {
     services: served,
-    site: new MemberHttpEndpoints({ ...target, access, debug, ...gateway }),
+    site: new HttpEndpoints({ ...target, access, debug, ...gateway }),
   }
 }

@@ -24,14 +24,14 @@ import {
   type RpcServiceTable,
 } from '../../rpc/index.ts'
 import { countCalls, createMetrics, startHttpServer } from '../server/http/index.ts'
-import { createServices, CallWorkHistograms } from '../server/index.ts'
+import { createServices, WorkTimes } from '../server/index.ts'
 import type { RunningBackupSchedule } from '../backup/jobs/member-backups.ts'
 import { MOVE_CALL } from '../move/protocol.ts'
 import { BACKUP_SETTINGS } from '../settings/backups.ts'
 import { featuresOf } from '../settings/feature-gates.ts'
 import type { MemberSettings } from '../settings/member-settings.ts'
 import { changed, keyOf } from '../../base/settings/setting.ts'
-import { close, task, type LiveSettingValue, type Supervisor } from '../../os/supervisor/index.ts'
+import { close, task, type LiveValue, type Supervisor } from '../../os/supervisor/index.ts'
 import { collectYoungAtOnce } from '../../os/supervisor/tune-engine.ts'
 import { KEELSON_VERSION } from '../../os/program/version.ts'
 import { authOptions } from '../settings/options/auth-options.ts'
@@ -85,7 +85,7 @@ export type FurtherComponents = (
 /** What the components of a member are made from. */
 export interface MemberComponentInputs {
   /** The backups follow a change. All else keeps its first settings. */
-  readonly settings: Pick<LiveSettingValue<CheckedMemberSettings>, 'value' | 'follow'>
+  readonly settings: Pick<LiveValue<CheckedMemberSettings>, 'value' | 'follow'>
   readonly startFurther?: FurtherComponents | undefined
   /** With it, the member sets no flag of V8 and opens no debug socket. */
   readonly hostProgram?: MemberHostProgram
@@ -165,7 +165,7 @@ export async function startComponents(
   }
   const move = await startMove(supervisor, { member, flags, folder, log })
 
-  const workTimes = flags.metrics === 'extensive' ? new CallWorkHistograms(deps.clock) : undefined
+  const workTimes = flags.metrics === 'extensive' ? new WorkTimes(deps.clock) : undefined
   const services = createServices(member, {
     clock: deps.clock,
     random: deps.random,

@@ -1,6 +1,6 @@
 import { DataDirError } from '../member/index.ts'
 import type { EtcdMoveService } from '../move/index.ts'
-import type { EtcdMoveHost } from '../move/target.ts'
+import type { EtcdMoveHost } from '../move/move-target.ts'
 import { close, type Supervisor } from '../../os/supervisor/index.ts'
 
 /** Starts a member's part in a move from etcd. Its code is imported only with `--move-from`. */

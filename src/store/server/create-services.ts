@@ -5,21 +5,21 @@ import { watchInvariants } from './interceptors.ts'
 import { createAuthService } from './services/auth.ts'
 import { authorized } from './auth/authorization.ts'
 import { bcryptHasher } from './auth/bcrypt-hasher.ts'
-import { CallerAuthenticator } from './auth/callers.ts'
+import { Authenticator } from './auth/authenticator.ts'
 import { createClusterService } from './services/cluster.ts'
-import { KeyWaitQueuesByPrefix } from './services/creation-queue.ts'
+import { KeyWaitQueuesByPrefix } from './services/lock-queue.ts'
 import { createElectionService } from './services/election.ts'
 import { createHealthService } from './services/health.ts'
 import { createKvService } from './services/kv.ts'
 import { createLeaseService } from './services/lease.ts'
 import { createLoadService } from './services/load.ts'
-import { InProcessServiceClient } from './services/local-calls.ts'
+import { LocalCalls } from './services/local-calls.ts'
 import { createLockService } from './services/lock.ts'
 import { createMaintenanceService } from './services/maintenance.ts'
 import { createPastService } from './services/past.ts'
 import { createStoreService, refuseOtherStores } from './services/store.ts'
 import type { EtcdServiceOptions } from './options.ts'
-import { CachingPasswordVerifier } from './auth/password-checks.ts'
+import { PasswordVerifier } from './auth/password-verifier.ts'
 import { logSlowCalls } from './slow-calls.ts'
 import { permitWatch } from './services/watch/permission.ts'
 import { createWatchService } from './services/watch/watch.ts'
@@ -54,7 +54,7 @@ export function createServices(
 ): RpcServiceTable {
   const options = { ...defaultsFor(member), ...given }
   const { clock, random, log, electionMs, maxRequestBytes, progressNotifyMs } = options
-  const callers = new CallerAuthenticator(member, options.callers)
+  const callers = new Authenticator(member, options.callers)
   const services: RpcServiceTable = {
     'etcdserverpb.KV': createKvService(member, options),
     'etcdserverpb.Watch': createWatchService(member, {
@@ -69,7 +69,7 @@ export function createServices(
     }),
     'etcdserverpb.Lease': createLeaseService(member, options, callers),
     'etcdserverpb.Auth': createAuthService(member, {
-      passwords: new CachingPasswordVerifier(options.passwordHasher),
+      passwords: new PasswordVerifier(options.passwordHasher),
       signedTokens: options.callers.signedTokens,
       random,
       log,
@@ -82,7 +82,7 @@ export function createServices(
   }
   const guarded = authorized(services, member, callers)
   // Lock and Election call the other services with their caller's credentials.
-  const calls = new InProcessServiceClient(admitted(guarded, member, log))
+  const calls = new LocalCalls(admitted(guarded, member, log))
   const queues = new KeyWaitQueuesByPrefix(member, clock)
   const recipes: RpcServiceTable = {
     'v3lockpb.Lock': createLockService(calls, queues),

@@ -11,9 +11,9 @@
  * must never depend on the gRPC library, write the state, or keep state beyond an open stream.
  */
 export { bcryptHasher } from './auth/bcrypt-hasher.ts'
-export type { JwtTokenProvider } from './auth/callers.ts'
+export type { JwtTokenProvider } from './auth/authenticator.ts'
 export { createServices } from './create-services.ts'
 export { jwtTokens } from './auth/jwt.ts'
 export type { EtcdServiceOptions } from './options.ts'
 export { API_VERSION, CLUSTER_VERSION, STORAGE_VERSION } from './version.ts'
-export { CallWorkHistograms } from './work-times.ts'
+export { WorkTimes } from './work-times.ts'

@@ -1,14 +1,14 @@
 import {
   DiskError,
   InvariantError,
-  SyncListenerPromise,
+  Later,
   tell,
   type Clock,
-  type SyncPromiseListener,
+  type LaterListener,
 } from '../../base/index.ts'
 import { methods, type Method } from '../../proto/index.ts'
 import {
-  EncodedReplyPieces,
+  EncodedPieces,
   RpcError,
   type RpcHandlerResult,
   type RpcCallContext,
@@ -144,7 +144,7 @@ function aroundUnary({ serve, hooks }: InterceptedHandler): UntypedUnaryHandler 
     try {
       hooks.begin?.(context, request)
       const answer = enterUnary(handler, hooks, request, context)
-      if (answer instanceof SyncListenerPromise || answer instanceof Promise) {
+      if (answer instanceof Later || answer instanceof Promise) {
         return new InterceptedReply(answer, hooks, context)
       }
       hooks.end?.(context, undefined)
@@ -166,13 +166,13 @@ function enterUnary(
   return entered.then((known) => handler(request, known))
 }
 
-class InterceptedReply extends SyncListenerPromise<object> implements SyncPromiseListener<object> {
+class InterceptedReply extends Later<object> implements LaterListener<object> {
   readonly #hooks: InterceptorHooks
   readonly #context: RpcCallContext
   readonly #since: number
 
   constructor(
-    answer: Promise<object> | SyncListenerPromise<object>,
+    answer: Promise<object> | Later<object>,
     hooks: InterceptorHooks,
     context: RpcCallContext,
   ) {
@@ -186,7 +186,7 @@ class InterceptedReply extends SyncListenerPromise<object> implements SyncPromis
   onValue(reply: object): void {
     this.#hooks.end?.(this.#context, undefined, this.#waitedMs())
     const late = (error: unknown): unknown => refused(this.#hooks, error)
-    this.settle(reply instanceof EncodedReplyPieces ? reply.refusedBy(late) : reply)
+    this.settle(reply instanceof EncodedPieces ? reply.refusedBy(late) : reply)
   }
 
   onError(error: unknown): void {

@@ -1,8 +1,8 @@
 import type { Clock, Log, Random } from '../../base/index.ts'
 import type { BackupPlace } from '../../proto/index.ts'
-import type { CallerAuthOptions } from './auth/callers.ts'
-import type { PasswordHasher } from './auth/password-checks.ts'
-import type { CallWorkHistograms } from './work-times.ts'
+import type { CallerAuthOptions } from './auth/authenticator.ts'
+import type { PasswordHasher } from './auth/password-verifier.ts'
+import type { WorkTimes } from './work-times.ts'
 
 /** The settings of the services. Names follow etcd's flags, and times are in milliseconds. */
 export interface EtcdServiceOptions {
@@ -24,5 +24,5 @@ export interface EtcdServiceOptions {
   /** Where the member saves its backups now, if it does. */
   readonly backupPlace?: (() => BackupPlace | undefined) | undefined
   /** Records the duration of ranges and watch sends, if set. */
-  readonly workTimes?: CallWorkHistograms | undefined
+  readonly workTimes?: WorkTimes | undefined
 }

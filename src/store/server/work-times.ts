@@ -14,7 +14,7 @@ const newRangeTimes = (): DurationHistogram => new DurationHistogram(doubling(0.
  * Histograms of work within calls. etcd always records them. Here the work is so short that two
  * clock reads are a noticeable cost, so they are recorded only with `--metrics extensive`.
  */
-export class CallWorkHistograms {
+export class WorkTimes {
   /** By success. */
   readonly ranges = { true: newRangeTimes(), false: newRangeTimes() }
   /** Watch sends, by type of reply. */

@@ -4,7 +4,7 @@ import type { BoltWriter } from './bolt/index.ts'
 import { codec } from '../../proto/index.ts'
 import { Bucket, MetaKey, numberBytes } from './buckets.ts'
 import { damagedBackup } from './errors.ts'
-import type { BackupAuthBuckets } from './etcd-backup.ts'
+import type { BackupAuthBuckets } from './etcd-database.ts'
 
 const userCodec = codec('authpb.User')
 const roleCodec = codec('authpb.Role')

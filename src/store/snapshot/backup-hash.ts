@@ -2,7 +2,7 @@ import { bytesToLatin1, crc32c, latin1ToBytes } from '../../base/index.ts'
 import type { HistoryHash } from '../state/mvcc/index.ts'
 import { Bucket, parseRevision } from './buckets.ts'
 import { BackupError, damagedBackup } from './errors.ts'
-import type { BackupKeyWrite, EtcdDatabaseReader } from './etcd-backup.ts'
+import type { BackupKeyWrite, EtcdDatabase } from './etcd-database.ts'
 
 /** Maps each key to the position of the write that holds its value. */
 type WritePositionsByKey = Map<string, string>
@@ -13,7 +13,7 @@ type WritePositionsByKey = Map<string, string>
  * member of Keelson does not. Throws `futureRevision` or `compacted`.
  */
 export function backupHash(
-  backup: EtcdDatabaseReader,
+  backup: EtcdDatabase,
   revision: number,
   { skipsPlaceholders = false } = {},
 ): HistoryHash {

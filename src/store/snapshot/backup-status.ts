@@ -2,7 +2,7 @@ import { bytesToLatin1, crc32c, latin1ToBytes } from '../../base/index.ts'
 import { Bucket, parseRevision } from './buckets.ts'
 import { decodeStored } from './decode-stored.ts'
 import { damagedBackup } from './errors.ts'
-import type { EtcdDatabaseReader } from './etcd-backup.ts'
+import type { EtcdDatabase } from './etcd-database.ts'
 
 /** The output of etcd's `snapshot status`, with its field names. */
 export interface EtcdSnapshotFileStatus {
@@ -19,7 +19,7 @@ export interface EtcdSnapshotFileStatus {
 
 /** Reads the whole backup, which also checks its structure. `live` gets its keys, as latin1. */
 export function backupStatus(
-  backup: EtcdDatabaseReader,
+  backup: EtcdDatabase,
   live: Set<string> = new Set(),
 ): EtcdSnapshotFileStatus {
   let hash = 0

@@ -11,13 +11,17 @@
  * never changes the state it saves, overwrites data, or talks to a cluster.
  */
 export { adoptEtcdData, AdoptionError } from './adopt/index.ts'
-export { SnapshotDbFileReader, SUM_BYTES, type BackupProgressCallback } from './backup-file.ts'
+export {
+  SnapshotFileReader,
+  SUM_BYTES,
+  type BackupProgressCallback,
+} from './snapshot-file-reader.ts'
 export { backupHash } from './backup-hash.ts'
 export { backupStatus, type EtcdSnapshotFileStatus } from './backup-status.ts'
 export { BoltError } from './bolt/index.ts'
 export { defragmentData } from './defragment-data.ts'
 export { BackupError, type BackupErrorCode } from './errors.ts'
-export { EtcdDatabaseReader, type BackupKeyWrite } from './etcd-backup.ts'
+export { EtcdDatabase, type BackupKeyWrite } from './etcd-database.ts'
 export { readKine } from './kine.ts'
 export { liveKeysIn, saveLiveKeys, type StoreKeyValuesAtRevision } from './live-keys.ts'
 export { ownerOf, type BackupOwner } from './owner.ts'

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import { bytesToLatin1 } from '../../base/index.ts'
 import type { KeyValue } from '../../proto/generated/messages.ts'
 import { codec } from '../../proto/index.ts'
-import { SnapshotDbFileReader } from './backup-file.ts'
+import { SnapshotFileReader } from './snapshot-file-reader.ts'
 import { BoltWriter } from './bolt/index.ts'
 import { Bucket, MetaKey, numberBytes, RevisionKeyEncoder } from './buckets.ts'
-import { EtcdDatabaseReader } from './etcd-backup.ts'
+import { EtcdDatabase } from './etcd-database.ts'
 import { receiveBackup, type SnapshotRpcResponseStream } from './save-backup.ts'
 
 /** Of Kubernetes' keys only those of Events have a lease, and this is their default lifetime. */
@@ -20,10 +20,10 @@ export interface StoreKeyValuesAtRevision {
 
 /** Checks a snapshot file, and reads its keys. */
 export async function liveKeysIn(path: string): Promise<StoreKeyValuesAtRevision> {
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
     await file.sum(true, () => {})
-    const backup = new EtcdDatabaseReader(file)
+    const backup = new EtcdDatabase(file)
     const live = new Map<string, KeyValue>()
     let revision = Math.max(backup.compactRevision(), 1)
     for (const { main, isDelete, kv } of backup.writes()) {

@@ -13,9 +13,9 @@ import {
 } from '../member/index.ts'
 import { makeFolder, realClock, sha1, syncFolder } from '../../os/index.ts'
 import { hostAddressesOf } from '../../rpc/index.ts'
-import { SnapshotDbFileReader, type BackupProgressCallback } from './backup-file.ts'
+import { SnapshotFileReader, type BackupProgressCallback } from './snapshot-file-reader.ts'
 import { BackupError } from './errors.ts'
-import { EtcdDatabaseReader } from './etcd-backup.ts'
+import { EtcdDatabase } from './etcd-database.ts'
 import { growHeapFreely } from './heap-growth.ts'
 import { restoreState, type StateRestoreCounts } from './restore-state.ts'
 import { lowerPriority } from './lower-priority.ts'
@@ -50,10 +50,10 @@ export async function restoreBackup(
   growHeapFreely()
   lowerPriority()
   const { bumpRevision, dataDir, skipHashCheck, walDir } = options
-  const file = await SnapshotDbFileReader.open(options.file)
+  const file = await SnapshotFileReader.open(options.file)
   try {
     const sum = await file.sum(!skipHashCheck, onProgress)
-    const backup = new EtcdDatabaseReader(file)
+    const backup = new EtcdDatabase(file)
     await makeFolder(dataDir)
     await clearDataDir(dataDir)
     const folder = await mkdtemp(join(dataDir, UNFINISHED))
@@ -103,7 +103,7 @@ export async function refuseHalfRestored(dataDir: string): Promise<void> {
 /**
  * It follows from the file and the bump alone, so all members that restore the file agree on it.
  */
-function lineageAfter(backup: EtcdDatabaseReader, bump: number): StoreLineage {
+function lineageAfter(backup: EtcdDatabase, bump: number): StoreLineage {
   const { clusterId, identity } = backup.owner() ?? {}
   const parent = { id: identity?.id, clusterId, revision: backup.revision() }
   const lineage = descendFrom('restored', parent, identity?.ancestors)

@@ -5,7 +5,7 @@ import { HistoryImport, MvccError, type HistoryRevisionBounds } from '../state/m
 import type { KeyValue, Lease } from '../../proto/generated/messages.ts'
 import { restoreAuth } from './auth-items.ts'
 import { damagedBackup } from './errors.ts'
-import type { EtcdDatabaseReader } from './etcd-backup.ts'
+import type { EtcdDatabase } from './etcd-database.ts'
 
 /** The size of one write batch. */
 export const FLUSH_BYTES = 1024 * 1024
@@ -36,7 +36,7 @@ export interface StateRestoreCounts extends HistoryRevisionBounds {
  * Members and alarms belong to the old cluster and are not imported.
  */
 export async function restoreState(
-  backup: EtcdDatabaseReader,
+  backup: EtcdDatabase,
   { history: backend, machine }: StateMachineRestoreTarget,
   bump: number,
   onRevision: RestoreRevisionCallback = () => {},
@@ -88,7 +88,7 @@ export async function restoreState(
  * lease, since the id may be granted again.
  */
 function outlivedLeases(
-  backup: EtcdDatabaseReader,
+  backup: EtcdDatabase,
   { lessor }: StateMachine,
   onRevision: RestoreRevisionCallback,
 ): Map<string, number> {

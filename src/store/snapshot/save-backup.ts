@@ -4,10 +4,10 @@ import { dirname } from 'node:path'
 import { equalBytes } from '../../base/index.ts'
 import { syncFolder } from '../../os/index.ts'
 import type { SnapshotResponse } from '../../proto/generated/messages.ts'
-import { SUM_BYTES, type BackupProgressCallback } from './backup-file.ts'
+import { SUM_BYTES, type BackupProgressCallback } from './snapshot-file-reader.ts'
 import { BackupError } from './errors.ts'
 import { growHeapFreely } from './heap-growth.ts'
-import { SyncedFileWriter } from './synced-writer.ts'
+import { SyncedWriter } from './synced-writer.ts'
 import { lowerPriority } from './lower-priority.ts'
 
 /** A snapshot stream from a member. */
@@ -52,7 +52,7 @@ export async function receiveBackup(
   await rm(part, { force: true })
   const file = await open(part, 'wx', 0o600)
   try {
-    const writer = new SyncedFileWriter(file)
+    const writer = new SyncedWriter(file)
     const saved = await writePieces(pieces, writer, onProgress)
     await writer.end()
     if (!(await isAt(part, file))) {
@@ -76,7 +76,7 @@ async function isAt(path: string, file: FileHandle): Promise<boolean> {
 
 async function writePieces(
   pieces: SnapshotRpcResponseStream,
-  file: SyncedFileWriter,
+  file: SyncedWriter,
   onProgress: BackupProgressCallback,
 ): Promise<SavedBackup> {
   const sum = createHash('sha256')

@@ -9,7 +9,7 @@ const WRITE_BYTES = 1024 * 1024
 const BEHIND_BYTES = 2 * 1024 * 1024
 
 /** A large file that is written sequentially and synced as it grows. */
-export class SyncedFileWriter {
+export class SyncedWriter {
   readonly #file: FileHandle
   #waiting: Uint8Array[] = []
   #waitingBytes = 0

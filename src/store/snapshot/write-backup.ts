@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { TimeSliceScheduler, type Clock, type DiskStoreReadView } from '../../base/index.ts'
+import { TimeSlicer, type Clock, type DiskStoreReadView } from '../../base/index.ts'
 import { BoltWriter, PAGE_BYTES } from './bolt/index.ts'
 import type { BackupOwner } from './owner.ts'
 import { addState } from './state-items.ts'
@@ -37,7 +37,7 @@ export async function* writeSnapshot(
   clock: Clock,
   signal?: AbortSignal,
 ): AsyncGenerator<BackupPiece, void, void> {
-  const turns = new TimeSliceScheduler(clock)
+  const turns = new TimeSlicer(clock)
   let end = await turns.next()
   const pause = async (): Promise<void> => {
     if (clock.now() < end) return

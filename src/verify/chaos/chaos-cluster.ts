@@ -10,8 +10,8 @@ import {
   type ProcessClusterOptions,
 } from '../../store/process/local-cluster/index.ts'
 import { OPERATION_TIMEOUT_MS, PASSWORD, ROOT } from '../workloads/index.ts'
-import { MemberDiskAndClockFaults } from './faults/member-machine.ts'
-import { ProxiedPeerNetwork } from './faults/peer-network.ts'
+import { MemberDiskAndClockFaults } from './faults/member-disk-and-clock-faults.ts'
+import { ProxiedPeerNetwork } from './faults/proxied-peer-network.ts'
 import { ATTEMPT_TIMEOUT_MS, START_TIMEOUT_MS } from './limits.ts'
 
 /**

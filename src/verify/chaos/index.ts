@@ -13,7 +13,7 @@
  * evidence, and a run with too little evidence is inconclusive. A run never touches a process that
  * it did not start.
  */
-export { ProxiedPeerNetwork } from './faults/peer-network.ts'
+export { ProxiedPeerNetwork } from './faults/proxied-peer-network.ts'
 export { runChaosProgram } from './program.ts'
 export type { ChaosResult } from './result.ts'
 export { runChaos, type ChaosOptions } from './run.ts'
@@ -25,4 +25,4 @@ export {
   type ScheduledFault,
   type FaultSequence,
 } from './faults/schedule.ts'
-export { ChaosTcpProxy, type ProxyDirection } from './faults/tcp-proxy.ts'
+export { ChaosTcpProxy, type ProxyDirection } from './faults/chaos-tcp-proxy.ts'

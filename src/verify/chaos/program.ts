@@ -260,7 +260,7 @@ async function refusalOf(flags: ChaosCommandFlags): Promise<readonly [string, st
   if (secondsOf(flags) > MACHINE_MINUTES_MAX * 60) {
     return ['--machines', `a run takes at most ${MACHINE_MINUTES_MAX} minutes; use more seeds`]
   }
-  const { siteObstacle } = await import('./machines/site.ts')
+  const { siteObstacle } = await import('./machines/chaos-machine-cluster.ts')
   const obstacle = await siteObstacle(flags.budgets, flags.volumes)
   return obstacle === undefined ? undefined : ['--machines', obstacle]
 }

@@ -25,7 +25,7 @@ import {
 } from '../workloads/index.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { CLIENTS_MAX, COMPACT_EVERY_MS, SIDE_THINK_MS } from './limits.ts'
-import { RawHttp2PutClient } from './put-session.ts'
+import { RawHttp2PutClient } from './raw-http2-put-client.ts'
 
 const LEASE_HOLDERS = 6
 const CONTENDERS = 3

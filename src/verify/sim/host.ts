@@ -6,7 +6,7 @@ import type {
   MemberNetwork,
   Random,
 } from '../../base/index.ts'
-import type { SimProcessRun } from './life.ts'
+import type { SimProcessRun } from './sim-process-run.ts'
 
 /** The environment of one run of a simulated process. A restart gets a new one on the same disk. */
 export interface SimHost {

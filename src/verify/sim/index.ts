@@ -18,7 +18,7 @@
 export * from './draw.ts'
 export * from './host.ts'
 export { MemoryDisk } from '../../store/member/disk/memory/index.ts'
-export { SimMemberCluster, type SimMemberClusterOptions } from './members/cluster.ts'
+export { SimMemberCluster, type SimMemberClusterOptions } from './members/sim-member-cluster.ts'
 export {
   DAMAGING_FAULTS,
   STEADY_FAULTS,
@@ -40,6 +40,6 @@ export * from './raft/run.ts'
 export * from './raft/runs.ts'
 export type { SeedRunsSummary, SimSeedReport } from './seed-threads.ts'
 export * from './sim-failure.ts'
-export type { SimProcessWithDisk } from './members/sim-member.ts'
-export * from './trace.ts'
-export * from './world.ts'
+export type { SimProcessWithDisk } from './members/sim-process-with-disk.ts'
+export * from './sim-run-trace.ts'
+export * from './sim-world.ts'

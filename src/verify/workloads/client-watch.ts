@@ -2,7 +2,7 @@ import { errorText, type Clock, type Timer } from '../../base/index.ts'
 import { CompactedError, type Client } from '../../client/index.ts'
 import { PROGRESS_INTERVAL_MS } from './limits.ts'
 import { keysOf } from './perform.ts'
-import type { WatchRecording } from './watch-tape.ts'
+import type { WatchRecording } from './watch-recording.ts'
 import { eventOf } from './wire-state.ts'
 
 /**

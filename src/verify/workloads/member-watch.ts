@@ -2,7 +2,7 @@ import { sleep, type Clock, type Timer } from '../../base/index.ts'
 import { method, type WatchRequest, type WatchResponse } from '../../proto/index.ts'
 import { RpcError, type RpcChannel, type ClientStream } from '../../rpc/index.ts'
 import { PROGRESS_INTERVAL_MS } from './limits.ts'
-import type { WatchRecording } from './watch-tape.ts'
+import type { WatchRecording } from './watch-recording.ts'
 import { bytesOf, eventOfWire } from './wire-state.ts'
 
 const watchMethod = method('etcdserverpb.Watch', 'Watch')

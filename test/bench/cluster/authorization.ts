@@ -1,7 +1,7 @@
 import { ConfigMap } from '../../../src/kube/api/generated/core.ts'
 import { ClusterRole, ClusterRoleBinding } from '../../../src/kube/api/generated/rbac.ts'
 import { MASTERS } from '../../../src/kube/apiserver/authn/user.ts'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as wait } from 'node:timers/promises'
 import { transact } from '../../../src/kube/network/nft.ts'
-import { ChaosMachineCluster } from '../../../src/verify/chaos/machines/site.ts'
+import { ChaosMachineCluster } from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { Shop } from '../../e2e/machines/shop.ts'
 import type { Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import type { Browser } from 'playwright-core'
-import type { ConsoleLink } from '../../../src/console/process/links.ts'
+import type { ConsoleLink } from '../../../src/console/process/one-time-console-links.ts'
 import { untilShown } from '../../e2e/console/browser/chromium.ts'
 import { commandOf, type Contender } from '../../harness/store/contender.ts'
 

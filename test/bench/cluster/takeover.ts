@@ -6,7 +6,7 @@ import type { KubeComponentDeps } from '../../../src/kube/client/cache/informers
 import { MANAGER_LEASE } from '../../../src/kube/controllers/manager.ts'
 import { textOrEmpty } from '../../../src/os/index.ts'
 import { CONTROL_PLANE_COMMAND } from '../../../src/kube/control-plane/process/messages.ts'
-import type { LanMachine } from '../../../src/local/up/lan/machine.ts'
+import type { LanMachine } from '../../../src/local/up/lan/lan-machine.ts'
 import type { Progress } from '../compare.ts'
 import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'

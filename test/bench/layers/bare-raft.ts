@@ -1,7 +1,7 @@
 import { concatBytes, Fifo, SILENT_LOG } from '../../../src/base/index.ts'
 import { createLevelDisk } from '../../../src/store/member/disk/level/level-disk.ts'
 import { LIMITS } from '../../../src/store/member/limits.ts'
-import { RaftLogWriter } from '../../../src/store/member/loop/log-writer.ts'
+import { LogWriter } from '../../../src/store/member/loop/log-writer.ts'
 import { realClock as clock, realRandom } from '../../../src/os/index.ts'
 import {
   createRaft,
@@ -87,7 +87,7 @@ export async function startBareRaft(parts: Parts, log: BareLog): Promise<RpcServ
     if (!isDue) clock.defer(turn)
     isDue = true
   }
-  const writer = new RaftLogWriter(clock, {
+  const writer = new LogWriter(clock, {
     append: (writes) => log.append(writes),
     persisted: (writes) => {
       for (const write of writes) {

@@ -5,7 +5,7 @@ import { nodeUser } from '../../../src/kube/apiserver/authz/node/node-user.ts'
 import {
   ApiCertificateAuthority,
   type ApiCertificateSubject,
-} from '../../../src/kube/pki/authority.ts'
+} from '../../../src/kube/pki/api-certificate-authority.ts'
 import { ApiClient } from '../../../src/kube/client/api-client.ts'
 import { Informer } from '../../../src/kube/client/cache/informer.ts'
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'

@@ -9,7 +9,7 @@ import { fieldsUnder, overwrittenFields, warningsIn } from '../../../src/console
 import { mergePatch } from '../../../src/kube/api/history/merge-patch.ts'
 import { changeBetween } from '../../../src/kube/api/history/changes.ts'
 import * as search from '../../../src/kube/api/history/revision-search.ts'
-import { LOG_LIMITS, PodLogBuffer } from '../../../src/console/page/object/pod/log-buffer.ts'
+import { LOG_LIMITS, PodLogBuffer } from '../../../src/console/page/object/pod/pod-log-buffer.ts'
 import { decodeValue } from '../../../src/console/page/object/secrets.ts'
 import { hideValues } from '../../../src/kube/api/history/hide-values.ts'
 import { fromYaml, toYaml } from '../../../src/console/page/object/yaml-text.ts'

@@ -6,11 +6,14 @@ import type { TLSSocket } from 'node:tls'
 import { test, type Test } from 'tap'
 import { WebSocketServer, type WebSocket } from 'ws'
 import { SILENT_LOG, type Clock, type LogFields } from '../../../src/base/index.ts'
-import { LINK_MINUTES, OneTimeConsoleLinks } from '../../../src/console/process/links.ts'
+import {
+  LINK_MINUTES,
+  OneTimeConsoleLinks,
+} from '../../../src/console/process/one-time-console-links.ts'
 import { SIGNED_OUT, type ConsoleCredentials } from '../../../src/console/protocol/index.ts'
-import { CALLS_MAX } from '../../../src/console/server/call-socket.ts'
+import { CALLS_MAX } from '../../../src/console/server/console-call-socket.ts'
 import { ConsoleServer } from '../../../src/console/server/index.ts'
-import { SESSION_MS } from '../../../src/console/server/session/sessions.ts'
+import { SESSION_MS } from '../../../src/console/server/session/console-sessions.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { bindTcp, drained } from '../../../src/rpc/index.ts'
 import { until, untilUnchanged } from '../../harness/until.ts'

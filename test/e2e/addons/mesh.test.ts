@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
 import { test, type Test } from 'tap'
-import type { ConsoleLink } from '../../../src/console/process/links.ts'
+import type { ConsoleLink } from '../../../src/console/process/one-time-console-links.ts'
 import { ask as askUp } from '../../../src/rpc/json-socket/index.ts'
 import {
   Gateway,

@@ -15,7 +15,7 @@ import { RestorePointServer } from '../../../src/kube/addons/local-volumes/resto
 import type { RestorePointFileEntry } from '../../../src/kube/addons/local-volumes/restores/requests.ts'
 import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import { findProgram, realClock, runProgram } from '../../../src/os/index.ts'
-import type { RestorePointAgentClient } from '../../../src/machines/restores/claims/agents.ts'
+import type { RestorePointAgentClient } from '../../../src/machines/restores/claims/restore-point-agent-client.ts'
 import { checkTree, extractFiles, pathsOf } from '../../../src/machines/restores/claims/extract.ts'
 import { filesOfBackup, filesOnNode } from '../../../src/machines/restores/claims/point-files.ts'
 import { temporaryDir } from '../../harness/processes.ts'

@@ -5,14 +5,14 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
 import { readAll } from '../../../src/store/backup/archive/index.ts'
-import { restUrl } from '../../../src/kube/addons/local-volumes/backups/relay.ts'
+import { restUrl } from '../../../src/kube/addons/local-volumes/backups/backup-connection-relay.ts'
 import { restic } from '../../../src/kube/addons/local-volumes/backups/restic.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import { sendHttp1 } from '../../../src/rpc/index.ts'
 import {
   ResticRestServer,
   type RepositoryAccessMode,
-} from '../../../src/machines/backups/volumes/rest-server.ts'
+} from '../../../src/machines/backups/volumes/restic-rest-server.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const skip = findProgram('restic') === undefined && 'NOT TRIED: there is no restic'

@@ -5,7 +5,7 @@ import { completeOwn } from '../../../src/cli/commands/complete.ts'
 import { PROGRAM } from '../../../src/store/ctl/program.ts'
 import { explain } from '../../../src/cli/explain.ts'
 import { clusterPicture, linesOnScreen } from '../../../src/cli/up-screen.ts'
-import { type UpMemberView } from '../../../src/local/up/cluster-watcher.ts'
+import { type UpMemberView } from '../../../src/local/up/up-member-status-poller.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { keelson } from '../../harness/run-keelson.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test } from 'tap'
 import { measureLeaks } from '../../bench/measure/leaks/leaks.ts'
 import { findingsOf, PLANTED, trendsOf } from '../../bench/measure/leaks/trends.ts'
-import { siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const skip = (await siteObstacle()) ?? false

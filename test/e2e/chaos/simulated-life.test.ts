@@ -31,7 +31,7 @@ test('a member that keeps something of each write is reported as a leak', (t) =>
 
 test('a member that loses events of a watch is reported as a violation', (t) => {
   const find = 'of written?.events ?? []'
-  const patch = { file: 'store/state/mvcc/watch/hub', find, instead: 'of []' }
+  const patch = { file: 'store/state/mvcc/watch/watch-hub', find, instead: 'of []' }
   t.match(live(patch), { status: 1, stdout: /\nVIOLATION: the watch/ })
   t.end()
 })

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type Test } from 'tap'
-import type { ConsoleLink } from '../../../src/console/process/links.ts'
+import type { ConsoleLink } from '../../../src/console/process/one-time-console-links.ts'
 import { connect, type Client } from '../../../src/client/index.ts'
 import type {
   ConsoleAction,

@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import type { ConsoleLink } from '../../../src/console/process/links.ts'
+import type { ConsoleLink } from '../../../src/console/process/one-time-console-links.ts'
 import { ask } from '../../../src/rpc/json-socket/index.ts'
 import { connect, type Client } from '../../../src/client/index.ts'
 import { ServiceAccount } from '../../../src/kube/api/generated/core.ts'

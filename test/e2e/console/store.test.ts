@@ -10,7 +10,7 @@ import type {
   KeyTreeEntry,
 } from '../../../src/console/protocol/index.ts'
 import { failureOf } from '../../../src/console/server/call.ts'
-import { ConsoleServerCall } from '../../../src/console/server/open-call.ts'
+import { ConsoleServerCall } from '../../../src/console/server/console-server-call.ts'
 import { openStore } from '../../../src/console/server/session/store-access.ts'
 import { storeHandlers } from '../../../src/console/server/store/index.ts'
 import { rewindKeys } from '../../../src/console/server/store/past/index.ts'

@@ -6,12 +6,12 @@ import type { Test } from 'tap'
 import { errorText, quote } from '../../../src/base/index.ts'
 import { keyOf, type ObjectName } from '../../../src/kube/api/objects/resource.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
-import { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import { ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import {
   NODE_FLAGS,
   ChaosMachineCluster,
   type ChaosMachineClusterSpec,
-} from '../../../src/verify/chaos/machines/site.ts'
+} from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { postgresImage } from '../addons/volumes/postgres-image.ts'
 import { Database, type Load } from '../machines/volumes/database.ts'
 import { eventually } from '../../harness/until.ts'

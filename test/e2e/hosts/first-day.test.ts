@@ -3,7 +3,7 @@
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { test } from 'tap'
-import type { ContainerdImageName } from '../../../src/machines/containerd/images.ts'
+import type { ContainerdImageName } from '../../../src/machines/containerd/containerd-image-store.ts'
 import { GATEWAY_IP } from '../../../src/local/up/lan/addresses.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
 import { writeLocalImage } from '../../../src/verify/workloads/local-image.ts'

@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { createLocalJWKSet, jwtVerify, type JSONWebKeySet } from 'jose'
 import { test } from 'tap'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 import { ask, startObjects, type ObjectPlace, type Reply } from './object-client.ts'
 

@@ -3,9 +3,12 @@ import { text } from 'node:stream/consumers'
 import { test } from 'tap'
 import { Event, Node } from '../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
-import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import { httpGet } from '../../../src/verify/chaos/machines/http-get.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { NAMESPACE, SHOP } from '../../../src/verify/chaos/machines/workloads.ts'
 import { failures, Shop } from './shop.ts'
 import { volumeScenarios } from './volumes/scenarios.ts'

@@ -3,7 +3,7 @@
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgram } from '../../../src/os/index.ts'
-import type { LanMachine } from '../../../src/local/up/lan/machine.ts'
+import type { LanMachine } from '../../../src/local/up/lan/lan-machine.ts'
 import { CLOCK_FILE } from '../../../src/verify/chaos/faults/clock-file.ts'
 
 const SHIFT = new URL('../../../src/verify/chaos/faults/shifted-clock.js', import.meta.url).href

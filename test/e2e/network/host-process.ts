@@ -101,7 +101,8 @@ const commands = {
     const { runServiceProxy } = await import('../../../src/kube/network/proxy/service-proxy.ts')
     const { httpClient } = await import('../../harness/api/http-client.ts')
     running = new AbortController()
-    const { withHostWatch } = await import('../../../src/kube/network/host/host-watch.ts')
+    const { withHostWatch } =
+      await import('../../../src/kube/network/host/host-network-drift-monitor.ts')
     const informed = withInformers({
       client: new KubeClient(httpClient({ url, name: 'test' })),
       clock,

@@ -19,7 +19,7 @@ import {
 } from '../../../src/kube/client/streams/spdy.ts'
 import { acceptWebSocket } from '../../../src/kube/apiserver/connect/websocket.ts'
 import type { ApiRequest } from '../../../src/kube/apiserver/http/message.ts'
-import { ExecStatusGuard } from '../../../src/kube/client/streams/status-guard.ts'
+import { ExecStatusGuard } from '../../../src/kube/client/streams/exec-status-guard.ts'
 import { findProgram } from '../../../src/os/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import {

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { ReplicaSet } from '../../../src/kube/api/generated/apps.ts'
-import type { ConsoleLink } from '../../../src/console/process/links.ts'
+import type { ConsoleLink } from '../../../src/console/process/one-time-console-links.ts'
 import { ask } from '../../../src/rpc/json-socket/index.ts'
 import type { PodCluster } from '../../harness/index.ts'
 import { launchBrowser } from '../console/browser/run-scenario.ts'

@@ -4,7 +4,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { NODE_FLAGS, startHosts } from '../../harness/machines.ts'
 import { eventually } from '../../harness/until.ts'
 import { needsNodes } from '../../harness/nodes.ts'

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'
 import { eventually } from '../../harness/until.ts'
 import { readFromCopy } from '../machines/volumes/store.ts'

@@ -98,7 +98,7 @@ test(
     const source = (path: string) =>
       JSON.stringify(new URL(`../../../src/${path}`, import.meta.url))
     const script = `
-    import { ApiCertificateAuthority } from ${source('kube/pki/authority.js')}
+    import { ApiCertificateAuthority } from ${source('kube/pki/api-certificate-authority.js')}
     import { LocalCluster } from ${source('store/process/local-cluster/index.js')}
     const cluster = await LocalCluster.open(process.argv[1], { members: 1 })
     await ApiCertificateAuthority.tokenKey(cluster.dir + '/keys')

@@ -7,11 +7,14 @@ import { test, type Test } from 'tap'
 import { Node } from '../../../src/kube/api/generated/core.ts'
 import { EndpointSlice } from '../../../src/kube/api/generated/discovery.ts'
 import { runProgram } from '../../../src/os/index.ts'
-import { DISK, type ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import { DISK, type ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import { httpGet } from '../../../src/verify/chaos/machines/http-get.ts'
 import { JOURNAL } from '../../../src/verify/chaos/machines/images.ts'
 import { patiently } from '../../../src/verify/chaos/machines/patiently.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { NAMESPACE, SHOP } from '../../../src/verify/chaos/machines/workloads.ts'
 import { Shop } from '../machines/shop.ts'
 import { eventually } from '../../harness/until.ts'

@@ -3,7 +3,7 @@
 import { createServer } from 'node:http'
 import { test, type Test } from 'tap'
 import { GATEWAY_IP } from '../../../src/local/up/lan/addresses.ts'
-import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import { DISK_FLAGS } from '../../harness/machines.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { PublicRegistry } from '../../harness/public-registry.ts'

@@ -1,6 +1,6 @@
 // The story that each old cluster goes through: a check, the move under load, and the way back.
 import type { Test } from 'tap'
-import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import { retryStep } from './old/cluster.ts'
 import { problemsIn, takeover, type Shop } from './shop.ts'
 

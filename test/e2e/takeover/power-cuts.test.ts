@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { TakeoverPhase } from '../../../src/machines/takeover/journal.ts'
 import { quote } from '../../../src/base/index.ts'
-import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { MAIN } from '../../harness/processes.ts'
 import { retryStep } from './old/cluster.ts'

@@ -1,6 +1,6 @@
 // A likeness of k3s with three servers on embedded etcd.
 import { test } from 'tap'
-import type { ChaosHost } from '../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../src/verify/chaos/machines/chaos-host.ts'
 import { needsNodes } from '../../harness/nodes.ts'
 import { asAdmin, retryStep } from './old/cluster.ts'
 import { DATA } from './old/k3s-programs.ts'

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { method } from '../../../src/proto/index.ts'
 import type { RpcChannel } from '../../../src/rpc/index.ts'
-import { ChaosTcpProxy } from '../../../src/verify/chaos/faults/tcp-proxy.ts'
+import { ChaosTcpProxy } from '../../../src/verify/chaos/faults/chaos-tcp-proxy.ts'
 import { persistently } from '../../harness/store/test-store.ts'
 import { withFlags, type Contender } from '../../harness/store/contender.ts'
 import { leaderAmong, RunningCluster } from '../../harness/store/running-cluster.ts'

@@ -21,7 +21,7 @@ import { openStorage } from '../../../src/kube/addons/local-volumes/storage.ts'
 import type { Pod } from '../../../src/kube/api/generated/core.ts'
 import * as eviction from '../../../src/kube/node/upkeep/thresholds.ts'
 import { findProgram, realClock, roomForCopy } from '../../../src/os/index.ts'
-import { ScheduledVolumeBackups } from '../../../src/machines/backups/volumes/background.ts'
+import { ScheduledVolumeBackups } from '../../../src/machines/backups/volumes/scheduled-volume-backups.ts'
 import {
   prepareRepository,
   repositoryForNodes,

@@ -9,7 +9,7 @@ import {
   saveVolumes,
   type VolumeBackupTransferDeps,
 } from '../../../src/kube/addons/local-volumes/backups/transfer.ts'
-import { makeEmptyData } from '../../../src/kube/addons/local-volumes/folder-store.ts'
+import { makeEmptyData } from '../../../src/kube/addons/local-volumes/volume-folder-store.ts'
 import {
   restoredBytes,
   restoreVolume,

@@ -4,7 +4,7 @@ import { Namespace, ServiceAccount } from '../../../src/kube/api/generated/core.
 import { withInformers, type KubeComponentDeps } from '../../../src/kube/client/cache/informers.ts'
 import { KubeClient, type KubeClientRequests } from '../../../src/kube/client/kube-client.ts'
 import type { Controller } from '../../../src/kube/client/runner/controller.ts'
-import { ControllerRunner } from '../../../src/kube/client/runner/runner.ts'
+import { ControllerRunner } from '../../../src/kube/client/runner/controller-runner.ts'
 import type { KubeClientDeps } from '../../../src/kube/client/deps.ts'
 import { realClock, realRandom } from '../../../src/os/index.ts'
 import { startApi } from './api.ts'

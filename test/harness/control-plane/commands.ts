@@ -3,7 +3,7 @@ import { createPublicKey } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { MASTERS } from '../../../src/kube/apiserver/authn/user.ts'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 
 /** Where the parts of one control plane find each other. */
 export interface Place {

@@ -1,4 +1,4 @@
-import type { NamespaceLan } from '../../../src/local/up/lan/lan.ts'
+import type { NamespaceLan } from '../../../src/local/up/lan/namespace-lan.ts'
 
 /** The processes of a cluster with real nodes. */
 export interface Launched {

@@ -4,7 +4,7 @@ import { quote } from '../../../src/base/index.ts'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
 import { machineIp } from '../../../src/local/up/lan/addresses.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../src/local/up/lan/containerd-config.ts'
-import type { LanMachineSpec } from '../../../src/local/up/lan/machine.ts'
+import type { LanMachineSpec } from '../../../src/local/up/lan/lan-machine.ts'
 
 const DNS_IP = '169.254.20.10'
 /** The kubelet insists on these machine-wide values. It is shown read-only files that have them. */

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 import type { RpcClientTls } from '../../../src/rpc/index.ts'
 
 /** The paths of a CA, and of one P-256 certificate that serves members and clients alike. */

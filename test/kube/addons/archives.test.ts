@@ -12,7 +12,7 @@ import {
   REF_ANNOTATION,
   type OciDescriptor,
 } from '../../../src/kube/addons/images/manifest.ts'
-import type { ImageStore } from '../../../src/kube/addons/images/store.ts'
+import type { ImageStore } from '../../../src/kube/addons/images/image-store.ts'
 import { encodeTar, type TarEntry } from '../../../src/kube/addons/images/tar-writer.ts'
 import { describe, drafts, newStore, sample, type Sample } from './fixtures.ts'
 

@@ -12,7 +12,7 @@ import {
   type OciDescriptor,
   type OciManifest,
 } from '../../../src/kube/addons/images/manifest.ts'
-import { ImageStore } from '../../../src/kube/addons/images/store.ts'
+import { ImageStore } from '../../../src/kube/addons/images/image-store.ts'
 import { writeImageArchive } from '../../../src/kube/addons/images/write-archive.ts'
 import { registryHandler, type RegistryOptions } from '../../../src/kube/addons/registry/handler.ts'
 import { temporaryDir } from '../../harness/processes.ts'

@@ -7,7 +7,7 @@ import { ClusterRole, ClusterRoleBinding } from '../../../src/kube/api/generated
 import { controllerReference } from '../../../src/kube/api/objects/owners.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
 import type { MeasuredNodeUsage } from '../../../src/kube/apiserver/resource-metrics/measured-usage.ts'
-import { NodeScraper, SILENT } from '../../../src/kube/apiserver/resource-metrics/scrapes.ts'
+import { NodeScraper, SILENT } from '../../../src/kube/apiserver/resource-metrics/node-scraper.ts'
 import { discoverResources } from '../../../src/kube/client/discovery.ts'
 import { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { ManualClock } from '../../harness/manual-clock.ts'

@@ -1,6 +1,6 @@
 import { test } from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
-import { SchemaFieldTraversal } from '../../../src/kube/api/field-plan.ts'
+import { SchemaFieldTraversal } from '../../../src/kube/api/schema-field-traversal.ts'
 import { typeSchema } from '../../../src/kube/api/types.ts'
 
 const SEED = 26

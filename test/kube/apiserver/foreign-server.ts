@@ -4,7 +4,10 @@ import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import type { Test } from 'tap'
-import { ApiCertificateAuthority, type PemCertAndKey } from '../../../src/kube/pki/authority.ts'
+import {
+  ApiCertificateAuthority,
+  type PemCertAndKey,
+} from '../../../src/kube/pki/api-certificate-authority.ts'
 import { FRONT_PROXY } from '../../../src/kube/api/request-headers.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 

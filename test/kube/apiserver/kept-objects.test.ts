@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { indexed, WatchCacheIndex } from '../../../src/kube/apiserver/storage/object-index.ts'
+import { indexed, WatchCacheIndex } from '../../../src/kube/apiserver/storage/watch-cache-index.ts'
 import { parseFieldSelector } from '../../../src/kube/api/selector.ts'
 import {
   StoredObject,

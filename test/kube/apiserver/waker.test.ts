@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { test } from 'tap'
-import { WatcherWakeupRunner } from '../../../src/kube/apiserver/verbs/watch/waker.ts'
+import { WatcherWakeupRunner } from '../../../src/kube/apiserver/verbs/watch/watcher-wakeup-runner.ts'
 
 /** Work that counts how often it was begun. */
 function running(

@@ -10,7 +10,7 @@ import { test, type Test } from 'tap'
 import { SILENT_LOG, splitLines } from '../../../src/base/index.ts'
 import type { CtlIo } from '../../../src/store/ctl/io.ts'
 import { openLines } from '../../../src/store/ctl/lines.ts'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 import type { ApiClient } from '../../../src/kube/client/api-client.ts'
 import {
   loadKubeconfig,

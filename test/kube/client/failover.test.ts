@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers'
 import { test } from 'tap'
 import { aborted, seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts'
-import { ApiServerFailover } from '../../../src/kube/client/http/failover.ts'
+import { ApiServerFailover } from '../../../src/kube/client/http/api-server-failover.ts'
 import type { TransportResponse } from '../../../src/kube/client/transport.ts'
 import { realClock } from '../../../src/os/index.ts'
 

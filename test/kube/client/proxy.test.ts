@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { join } from 'node:path'
 import t, { test } from 'tap'
 import { loadKubeconfig } from '../../../src/kube/client/kubeconfig/index.ts'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { httpClient } from '../../harness/api/http-client.ts'
 

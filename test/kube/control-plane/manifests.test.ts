@@ -10,7 +10,7 @@ import {
   type K3sSkipRules,
 } from '../../../src/kube/control-plane/manifests/folder.ts'
 import { inventoryName } from '../../../src/kube/control-plane/manifests/inventory.ts'
-import { ManifestFolderSync } from '../../../src/kube/control-plane/manifests/sync.ts'
+import { ManifestFolderSync } from '../../../src/kube/control-plane/manifests/manifest-folder-sync.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { startApi } from '../../harness/api/api.ts'
 import { definition } from '../apiserver/webhooks/objects.ts'

@@ -8,14 +8,14 @@ import {
   type Resource,
 } from '../../../src/kube/api/objects/resource.ts'
 import { timeText } from '../../../src/kube/api/times.ts'
-import { InformerCache } from '../../../src/kube/client/cache/cache.ts'
+import { InformerCache } from '../../../src/kube/client/cache/informer-cache.ts'
 import { viewOf, type InformerCacheReader } from '../../../src/kube/client/cache/view.ts'
 import type {
   ReconcileContext,
   Controller,
   ReconcilePlan,
 } from '../../../src/kube/client/runner/controller.ts'
-import { describeWrite } from '../../../src/kube/client/runner/execution.ts'
+import { describeWrite } from '../../../src/kube/client/runner/reconcile-write-executor.ts'
 import type { Write } from '../../../src/kube/client/runner/writes.ts'
 import type { JsonObject } from '../../../src/proto/index.ts'
 

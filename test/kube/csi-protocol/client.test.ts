@@ -11,7 +11,7 @@ import {
 } from '../../../src/kube/csi-protocol/driver.ts'
 import type { CreateVolumeRequest } from '../../../src/kube/csi-protocol/generated/messages.ts'
 import { secretData } from '../../../src/kube/csi-protocol/secrets.ts'
-import { CsiSocketClient } from '../../../src/kube/csi-protocol/socket-client.ts'
+import { CsiSocketClient } from '../../../src/kube/csi-protocol/csi-socket-client.ts'
 import { serveCsi } from './socket-server.ts'
 
 void test('the CSI client and server exchange requests, responses and errors over a Unix socket', async (t) => {

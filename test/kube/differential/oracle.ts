@@ -1,5 +1,5 @@
 import { httpTransport } from '../../../src/kube/client/http/http-transport.ts'
-import { ApiCertificateAuthority } from '../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../src/kube/pki/api-certificate-authority.ts'
 import type { KubeTransport } from '../../../src/kube/client/transport.ts'
 import { exitOnSignals } from '../../../src/os/index.ts'
 import { etcd, Stack, upstreamVersion } from '../../harness/index.ts'

@@ -4,7 +4,7 @@ import { seededRandom, SILENT_LOG, type Clock } from '../../../src/base/index.ts
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import type { PodNetworkPath } from '../../../src/kube/network/pod-network/paths/choice.ts'
 import { OFFER, offerOf } from '../../../src/kube/network/pod-network/paths/offer.ts'
-import { PathProber } from '../../../src/kube/network/pod-network/paths/prober.ts'
+import { PathProber } from '../../../src/kube/network/pod-network/paths/path-prober.ts'
 import { peersOf, type OwnNodeNetwork } from '../../../src/kube/network/pod-network/peers.ts'
 import { SELF } from './self.ts'
 

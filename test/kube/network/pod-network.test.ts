@@ -2,7 +2,7 @@ import { test } from 'tap'
 import { concernsPodNetwork } from '../../../src/kube/network/pod-network/links.ts'
 import type { Node } from '../../../src/kube/api/generated/core.ts'
 import { SIMULATED_LABEL } from '../../../src/kube/api/objects/simulated.ts'
-import type { NodeNetworkDeps } from '../../../src/kube/network/host/host-watch.ts'
+import type { NodeNetworkDeps } from '../../../src/kube/network/host/host-network-drift-monitor.ts'
 import { parseClusterCidr, parseSubnet } from '../../../src/kube/network/subnets.ts'
 import {
   peersOf,

@@ -6,14 +6,14 @@ import { seededRandom, SILENT_LOG } from '../../../src/base/index.ts'
 import {
   FloatingIpHolder,
   type FloatingIpHandle,
-} from '../../../src/kube/network/failover/address-holder.ts'
-import { NodeFailureDetector } from '../../../src/kube/network/failover/detector.ts'
+} from '../../../src/kube/network/failover/floating-ip-holder.ts'
+import { NodeFailureDetector } from '../../../src/kube/network/failover/node-failure-detector.ts'
 import { rememberSilentPeers } from '../../../src/kube/network/failover/silent-peers.ts'
 import {
   PeerNodeHealthTable,
   type SelfReportedHealth,
   type PeerNodeHealth,
-} from '../../../src/kube/network/failover/peer-health.ts'
+} from '../../../src/kube/network/failover/peer-node-health-table.ts'
 import type { PodNetworkPeer } from '../../../src/kube/network/pod-network/peers.ts'
 import { parseClusterCidr } from '../../../src/kube/network/subnets.ts'
 import { textOrEmpty } from '../../../src/os/index.ts'

@@ -10,7 +10,7 @@ import { withInformers, type KubeComponentDeps } from '../../../src/kube/client/
 import type { KubeClientRequests } from '../../../src/kube/client/kube-client.ts'
 import { runNodeAgent } from '../../../src/kube/node/agent.ts'
 import { registerNode } from '../../../src/kube/node/node-keeper.ts'
-import type { NodePodManager } from '../../../src/kube/node/node-pods.ts'
+import type { NodePodManager } from '../../../src/kube/node/node-pod-manager.ts'
 import { SimulatedRuntime } from '../../../src/kube/node/runtime/simulated-runtime.ts'
 import { runSimulatedNodes } from '../../../src/kube/node/simulated-nodes.ts'
 import { promptly } from '../../harness/until.ts'

@@ -20,7 +20,7 @@ import type { ContainerRun } from '../../../src/kube/node/runtime/runtime.ts'
 import { bytesToFree, imagesToRemove } from '../../../src/kube/node/upkeep/image-choice.ts'
 import { cpuCapacity, memoryLevel } from '../../../src/kube/node/upkeep/machine.ts'
 import type { NodeHousekeepingDeps } from '../../../src/kube/node/upkeep/parts.ts'
-import { RuntimeHealthCheck } from '../../../src/kube/node/upkeep/runtime-check.ts'
+import { RuntimeHealthCheck } from '../../../src/kube/node/upkeep/runtime-health-check.ts'
 import {
   DEFAULT_THRESHOLDS,
   parseGracePeriods,

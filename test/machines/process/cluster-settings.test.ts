@@ -20,7 +20,7 @@ import {
 } from '../../../src/machines/settings/cluster-values.ts'
 import { INIT_SETTINGS } from '../../../src/machines/settings/machine.ts'
 import { givenBy, readSettings } from '../../../src/base/settings/setting.ts'
-import { LiveSettingValue } from '../../../src/os/supervisor/index.ts'
+import { LiveValue } from '../../../src/os/supervisor/index.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { startWorld } from '../../harness/api/world.ts'
 
@@ -157,7 +157,7 @@ void test('keelson settings rejects a bad name or value and explains the mistake
 })
 
 void test('Live.follow restarts a task only when the setting that it selects changes', async (t) => {
-  const live = new LiveSettingValue({ mine: 1, other: 1 })
+  const live = new LiveValue({ mine: 1, other: 1 })
   const stopping = new AbortController()
   const events: string[] = []
   const following = live.follow(

@@ -5,7 +5,7 @@ import { grpcJsEngine } from '../../../src/rpc/grpc-js/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { codec, method } from '../../../src/proto/index.ts'
 import {
-  EncodedReplyPieces,
+  EncodedPieces,
   type RpcEngine,
   type RpcError,
   type RpcServerOptions,
@@ -127,9 +127,9 @@ void test('a chunked gRPC reply is produced on demand; a failure resets the stre
     for (; made < last; made++) yield piece
     if (last < 100) throw new Error('a page is damaged')
   }
-  const Range = ({ limit }: { limit: number }): EncodedReplyPieces<never> => {
+  const Range = ({ limit }: { limit: number }): EncodedPieces<never> => {
     made = 0
-    return new EncodedReplyPieces(100 * piece.length, pieces(limit))
+    return new EncodedPieces(100 * piece.length, pieces(limit))
   }
   const server = http2Engine.createServer({ 'etcdserverpb.KV': { Range } }, large)
   t.teardown(() => server.close(0))
@@ -153,7 +153,7 @@ void test('a closing server lets an active reader finish a long reply past the g
   async function* pieces(): AsyncGenerator<Uint8Array, void, void> {
     for (let made = 0; made < 10; made++) yield piece
   }
-  const Range = () => new EncodedReplyPieces<never>(10 * piece.length, pieces())
+  const Range = () => new EncodedPieces<never>(10 * piece.length, pieces())
   const server = http2Engine.createServer({ 'etcdserverpb.KV': { Range } }, large)
   const url = await server.listen('http://127.0.0.1:0')
   const reader = await RawPeer.connect(url)
@@ -432,7 +432,7 @@ void test('a deadline that expires between chunks of a gRPC reply resets the str
     yield piece
     await new Promise(() => {})
   }
-  const Range = () => new EncodedReplyPieces<never>(2 * piece.length, pieces())
+  const Range = () => new EncodedPieces<never>(2 * piece.length, pieces())
   const server = http2Engine.createServer({ 'etcdserverpb.KV': { Range } }, large)
   const peer = await RawPeer.connect(await server.listen('http://127.0.0.1:0'))
   peer.send(callHeaders(1, 'KV/Range', ['grpc-timeout', '1S']))

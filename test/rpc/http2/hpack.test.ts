@@ -2,10 +2,10 @@ import { connect as http2Connect, sensitiveHeaders } from 'node:http2'
 import { createServer, type AddressInfo } from 'node:net'
 import t, { test } from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
-import { HpackDecoder } from '../../../src/rpc/http2/hpack/decoder.ts'
-import { HpackEncoder } from '../../../src/rpc/http2/hpack/encoder.ts'
+import { HpackDecoder } from '../../../src/rpc/http2/hpack/hpack-decoder.ts'
+import { HpackEncoder } from '../../../src/rpc/http2/hpack/hpack-encoder.ts'
 import { createField, type HpackHeaderField } from '../../../src/rpc/http2/hpack/field.ts'
-import { SocketOutputBuffer } from '../../../src/rpc/http2/frames/out-buffer.ts'
+import { OutputBuffer } from '../../../src/rpc/http2/frames/output-buffer.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'
 import { freshSeed } from '../../harness/seeds.ts'
 import { serverOptions, testServices } from '../test-services.ts'
@@ -221,7 +221,7 @@ void test('HPACK headers survive a round trip across random table resizes', (t) 
     for (let times = random.below(8) === 0 ? 1 + random.below(3) : 0; times > 0; times--) {
       encoder.resize([0, 40, 200, 1000, 4096, 70_000][random.below(6)] ?? 0)
     }
-    const out = new SocketOutputBuffer()
+    const out = new OutputBuffer()
     encoder.begin(out)
     const expected: Pair[] = []
     for (let count = random.below(12); count > 0; count--) {

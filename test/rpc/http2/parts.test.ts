@@ -6,7 +6,7 @@ import t, { test } from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
 import { codec } from '../../../src/proto/index.ts'
 import { decodeRequest } from '../../../src/rpc/answers.ts'
-import { HeaderBytesBudget } from '../../../src/rpc/http2/server/head-budget.ts'
+import { HeaderBudget } from '../../../src/rpc/http2/server/header-budget.ts'
 import { FrameReader } from '../../../src/rpc/http2/frames/frame-reader.ts'
 import { FrameWriter } from '../../../src/rpc/http2/frames/frame-writer.ts'
 import {
@@ -16,13 +16,10 @@ import {
   percentEncode,
 } from '../../../src/rpc/http2/grpc-text.ts'
 import { RpcBufferBudget } from '../../../src/rpc/held-bytes.ts'
-import { Http2ClientKeepalive } from '../../../src/rpc/http2/client/keepalive.ts'
-import { RpcMessageQueue } from '../../../src/rpc/http2/message-queue.ts'
-import {
-  GrpcMessageReader,
-  type GrpcStreamReadState,
-} from '../../../src/rpc/http2/message-reader.ts'
-import { ConnectionReceiveBudget } from '../../../src/rpc/http2/receive-budget.ts'
+import { ClientKeepalive } from '../../../src/rpc/http2/client/client-keepalive.ts'
+import { MessageQueue } from '../../../src/rpc/http2/message-queue.ts'
+import { MessageReader, type GrpcStreamReadState } from '../../../src/rpc/http2/message-reader.ts'
+import { ReceiveBudget } from '../../../src/rpc/http2/receive-budget.ts'
 import { TokenBucket } from '../../../src/rpc/http2/token-bucket.ts'
 import { freshSeed } from '../../harness/seeds.ts'
 import { becomesTrue } from '../../harness/until.ts'
@@ -92,9 +89,9 @@ void test('a DATA frame that spans reads is passed on in pieces, and ends once',
 })
 
 function readAll(pieces: readonly Buffer[], encoding?: string, bytesMax = 100_000) {
-  const budget = new ConnectionReceiveBudget(1_000_000)
+  const budget = new ReceiveBudget(1_000_000)
   const got: string[] = []
-  const reader = new GrpcMessageReader<GrpcStreamReadState>(
+  const reader = new MessageReader<GrpcStreamReadState>(
     bytesMax,
     budget,
     new RpcBufferBudget(1_000_000),
@@ -193,8 +190,8 @@ void test('when the buffer limit is exceeded, the longest-stalled holder is evic
 })
 
 void test('a partial gRPC message is not charged the full length that it declares', (t) => {
-  const budget = new ConnectionReceiveBudget(300_000)
-  const reader = new GrpcMessageReader<GrpcStreamReadState>(
+  const budget = new ReceiveBudget(300_000)
+  const reader = new MessageReader<GrpcStreamReadState>(
     1_000_000,
     budget,
     new RpcBufferBudget(Infinity),
@@ -224,7 +221,7 @@ void test('a partial gRPC message is not charged the full length that it declare
 
 void test('the gRPC message queue keeps order and counts the bytes consumed', async (t) => {
   let taken = 0
-  const queue = new RpcMessageQueue((bytes) => (taken += bytes))
+  const queue = new MessageQueue((bytes) => (taken += bytes))
   const expected: number[] = []
   const got: unknown[] = []
   const reading = (async () => {
@@ -243,7 +240,7 @@ void test('the gRPC message queue keeps order and counts the bytes consumed', as
   t.same(got, expected)
   t.same([taken, queue.bytes], [21_000, 0])
 
-  const failing = new RpcMessageQueue((bytes) => (taken += bytes))
+  const failing = new MessageQueue((bytes) => (taken += bytes))
   failing.push('a', 1)
   failing.end(new Error('broken'))
   t.same(await failing.next(), { done: false, value: 'a' }, 'what came before is read')
@@ -252,7 +249,7 @@ void test('the gRPC message queue keeps order and counts the bytes consumed', as
   failing.push('late', 5)
   t.equal(taken, 5, 'what comes too late is taken at once')
 
-  const left = new RpcMessageQueue((bytes) => (taken += bytes))
+  const left = new MessageQueue((bytes) => (taken += bytes))
   left.push('a', 10)
   await left.return()
   left.push('b', 20)
@@ -304,7 +301,7 @@ void test('a connection is pinged once it has been silent for the interval', asy
   mock.timers.enable({ apis: ['setTimeout'] })
   mock.method(performance, 'now', () => now)
   try {
-    const keepalive = new Http2ClientKeepalive(500, 200, {
+    const keepalive = new ClientKeepalive(500, 200, {
       wanted: () => true,
       ping: () => events.push(`ping at ${now}`),
       dead: () => events.push(`dead at ${now}`),
@@ -384,7 +381,7 @@ void test('the frame writer keeps a socket paused until its unsent output drains
 
 test('header memory of open calls is bounded across all connections', (t) => {
   const all = { bytes: 0 }
-  const greedy = Array.from({ length: 9 }, () => new HeaderBytesBudget(all))
+  const greedy = Array.from({ length: 9 }, () => new HeaderBudget(all))
   const head = 14_000
   const opened = greedy.map((budget) => {
     let calls = 0
@@ -393,7 +390,7 @@ test('header memory of open calls is bounded across all connections', (t) => {
   })
   t.ok((opened[0] ?? 0) * head > 50 * 1024 * 1024, `${opened[0]} calls`)
   t.ok(all.bytes < 800 * 1024 * 1024, `${all.bytes} bytes`)
-  const modest = new HeaderBytesBudget(all)
+  const modest = new HeaderBudget(all)
   t.ok(modest.take(200), 'who has little open goes on')
   modest.give(200)
   for (const budget of greedy) budget.close()

@@ -1,12 +1,12 @@
 import { test } from 'tap'
 import { seededRandom } from '../../../src/base/index.ts'
-import { Http2Stream } from '../../../src/rpc/http2/stream.ts'
-import { Http2StreamTable } from '../../../src/rpc/http2/stream-table.ts'
+import { Http2Stream } from '../../../src/rpc/http2/http2-stream.ts'
+import { StreamTable } from '../../../src/rpc/http2/stream-table.ts'
 
 void test('the HTTP/2 stream table matches a Map under random adds and deletes', (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed)
-    const table = new Http2StreamTable<Http2Stream>()
+    const table = new StreamTable<Http2Stream>()
     const twin = new Map<number, Http2Stream>()
     let id = 1
     for (let step = 0; step < 3000; step++) {
@@ -39,7 +39,7 @@ void test('the HTTP/2 stream table matches a Map under random adds and deletes',
 })
 
 void test('stream table lookups stay fast for stream IDs chosen to collide', (t) => {
-  const table = new Http2StreamTable<Http2Stream>()
+  const table = new StreamTable<Http2Stream>()
   for (let at = 0; at < 30_000; at++) table.add(new Http2Stream(2 * at + 1, 0))
   // In a table by the low bits of ids they would belong to the place of the first.
   const { user: before } = process.cpuUsage()
@@ -50,7 +50,7 @@ void test('stream table lookups stay fast for stream IDs chosen to collide', (t)
 })
 
 void test('deleting from the stream table stays fast with 40,000 open streams', async (t) => {
-  const table = new Http2StreamTable<Http2Stream>()
+  const table = new StreamTable<Http2Stream>()
   const count = 40_000
   for (let at = 0; at < count; at++) table.add(new Http2Stream(2 * at + 1, 0))
   const { user: before } = process.cpuUsage()

@@ -8,10 +8,10 @@ import {
   type MemberSimFaultKind,
   type SimWorld,
 } from '../../../src/verify/sim/index.ts'
-import { SimBackups } from '../../../src/verify/sim/members/backups.ts'
-import { MemoryBucket } from '../../../src/verify/sim/members/bucket.ts'
+import { SimBackups } from '../../../src/verify/sim/members/sim-backups.ts'
+import { MemoryBucket } from '../../../src/verify/sim/members/memory-bucket.ts'
 import { CLIENTS } from '../../../src/verify/sim/members/fault-kinds.ts'
-import { MemberFaultInjector } from '../../../src/verify/sim/members/faults.ts'
+import { MemberFaultInjector } from '../../../src/verify/sim/members/member-fault-injector.ts'
 import { restoredState } from '../../../src/verify/sim/members/restore-judge.ts'
 import { keysOfMember } from '../../../src/verify/sim/members/store-states.ts'
 import { LongLifeUsers } from './users.ts'

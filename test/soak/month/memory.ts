@@ -6,7 +6,7 @@ import { getHeapSnapshot } from 'node:v8'
 /** The classes that hold the contents of the disks and of the bucket. */
 const STORAGE_CLASSES = new Set([
   'MemoryDiskStoreContents',
-  'InMemoryValueFolder',
+  'MemoryFolder',
   'SimBackups',
   'MemoryBucket',
 ])

@@ -1,7 +1,7 @@
 // Chaos with --volumes catches a second writer, and writes that are deleted with their only copy.
 import { test } from 'tap'
 import { runMachineChaos } from '../../../src/verify/chaos/machines/run.ts'
-import { siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const skip = (await siteObstacle(false, true)) ?? false

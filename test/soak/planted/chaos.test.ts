@@ -1,7 +1,7 @@
 // The judges of chaos on machines catch bugs in a real machine.
 import { test } from 'tap'
 import { runMachineChaos } from '../../../src/verify/chaos/machines/run.ts'
-import { siteObstacle } from '../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const skip = (await siteObstacle(true)) ?? false

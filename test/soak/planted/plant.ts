@@ -23,7 +23,7 @@ const PATCHES: readonly Patch[] = [
   },
   // The node takes no notice of policies.
   {
-    file: 'kube/network/policy/enforcer',
+    file: 'kube/network/policy/network-policy-enforcer',
     find: 'if (this.#policies.cache.list().length === 0)',
     instead: 'if (true)',
   },

@@ -3,7 +3,7 @@ import { backupsAmong } from '../../../src/store/backup/archive/index.ts'
 import { writeChainStart } from '../../../src/store/backup/changes/chain-start.ts'
 import { chainFileText, chainFolderName } from '../../../src/store/backup/changes/names.ts'
 import { chainBeyond, reach } from '../../../src/store/backup/changes/reach.ts'
-import { MemoryBucket } from '../../../src/verify/sim/members/bucket.ts'
+import { MemoryBucket } from '../../../src/verify/sim/members/memory-bucket.ts'
 import { present } from '../../harness/values.ts'
 
 const NEW_YEAR = Date.parse('2026-01-01T00:00:00Z')

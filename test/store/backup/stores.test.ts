@@ -25,7 +25,7 @@ import {
 } from '../../../src/store/backup/changes/index.ts'
 import { chainFileText, chainFolderName } from '../../../src/store/backup/changes/names.ts'
 import { type TermStart, descendFrom, type StoreOrigin } from '../../../src/base/index.ts'
-import { MemoryBucket } from '../../../src/verify/sim/members/bucket.ts'
+import { MemoryBucket } from '../../../src/verify/sim/members/memory-bucket.ts'
 import { at, CLUSTER, NEVER, order, STORE, summed } from '../snapshot/snapshot-files.ts'
 
 const idOf = (number: number): string => String(number).padStart(16, '0')

@@ -1,7 +1,7 @@
 import { test } from 'tap'
 import { aborted, NetworkError } from '../../../src/base/index.ts'
 import type { MemberContext } from '../../../src/store/member/context.ts'
-import { LowDiskSpacePolicy } from '../../../src/store/member/upkeep/cluster-space.ts'
+import { LowSpacePolicy } from '../../../src/store/member/upkeep/low-space-policy.ts'
 import { realClock } from '../../../src/os/index.ts'
 
 type Answer = (signal: AbortSignal) => Promise<unknown>
@@ -17,7 +17,7 @@ const refuses =
 
 test('a peer counts as having disk space if it says so or is too old to answer the query', async (t) => {
   let answer: Answer = aborted
-  const space = new LowDiskSpacePolicy({
+  const space = new LowSpacePolicy({
     deps: { clock: realClock },
     options: { electionMs: 5 },
     storage: { machine: { confState: { voters: [1n, 2n, 3n] } } },

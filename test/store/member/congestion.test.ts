@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { ProposalOverloadDetector } from '../../../src/store/member/loop/congestion.ts'
+import { OverloadDetector } from '../../../src/store/member/loop/overload-detector.ts'
 
 const TIMEOUT_MS = 7000
 
@@ -9,7 +9,7 @@ function run(
   comingAt: (ms: number) => number,
   appliedAt: (ms: number) => number,
 ): { refused: number[]; applied: number; longestMs: number } {
-  const congestion = new ProposalOverloadDetector(TIMEOUT_MS)
+  const congestion = new OverloadDetector(TIMEOUT_MS)
   const waiting: number[] = []
   const result = { refused: [] as number[], applied: 0, longestMs: 0 }
   let first = 0

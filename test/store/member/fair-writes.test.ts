@@ -2,7 +2,7 @@ import { test } from 'tap'
 import { latin1ToBytes, seededRandom } from '../../../src/base/index.ts'
 import type { Caller, MemberOptions, RunningMember } from '../../../src/store/member/index.ts'
 import { ClientConnection } from '../../../src/store/member/load/accounts.ts'
-import { RaftProposalTracker } from '../../../src/store/member/loop/proposals.ts'
+import { Proposals } from '../../../src/store/member/loop/proposals.ts'
 import { WriteWindow } from '../../../src/store/member/loop/write-window.ts'
 import { MEMBER_DEFAULTS } from '../../../src/store/member/options.ts'
 import { FloodBrake } from '../../../src/store/member/upkeep/flood-brake.ts'
@@ -111,7 +111,7 @@ test('a member that is far behind with applying refuses only a flood, and feeds 
   const world = createWorld(1)
   const window = new WriteWindow(world.clock, MEMBER_DEFAULTS.writeWindow, () => true)
   const limits = { timeoutMs: 7000, queueBytesMax: Infinity }
-  const proposals = new RaftProposalTracker(world.clock, seededRandom(1), limits, window)
+  const proposals = new Proposals(world.clock, seededRandom(1), limits, window)
   const offer = (caller: Caller): boolean => {
     const account = new ClientConnection(caller, () => {})
     if (proposals.isCrowdedFor(account, true)) return false

@@ -16,7 +16,7 @@ import {
 import { openHistoryLast } from '../../../src/store/member/disk/history-last-store.ts'
 import { openStateStore } from '../../../src/store/member/disk/checksummed-store.ts'
 import { packRecord } from '../../../src/store/member/disk/snapshot-chunks.ts'
-import { pageKey } from '../../../src/store/state/mvcc/history/page.ts'
+import { pageKey } from '../../../src/store/state/mvcc/history/history-page.ts'
 import { MemoryDisk } from '../../../src/store/member/disk/memory/index.ts'
 import { LevelFactory, rushingClock } from './disk/disk-kinds.ts'
 import { oneOf } from '../state/mvcc/random-requests.ts'

@@ -18,7 +18,7 @@ import type { IdProposal, IdVote } from '../../../src/store/member/identity/agre
 import { listSetAside, recoverAlone, takeBackSetAside } from '../../../src/store/member/index.ts'
 import { readKey } from '../../../src/store/state/mvcc/index.ts'
 import { createWorld } from '../../../src/verify/sim/index.ts'
-import { peerUrl, SimSite, type SimMachine } from '../../../src/verify/sim/unattended/site.ts'
+import { peerUrl, SimSite, type SimMachine } from '../../../src/verify/sim/unattended/sim-site.ts'
 import { seedsOf } from '../../harness/seeds.ts'
 import { present } from '../../harness/values.ts'
 

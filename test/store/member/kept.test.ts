@@ -5,7 +5,7 @@ import { reconcileWithVoteFile } from '../../../src/store/member/disk/open-membe
 import { appendToLog } from '../../../src/store/member/disk/append-to-log.ts'
 import { VoteFile, readVoteFile } from '../../../src/store/member/disk/vote-file.ts'
 import { openStateStore } from '../../../src/store/member/disk/checksummed-store.ts'
-import { RunningHistoryChecksum } from '../../../src/store/state/mvcc/history/history-trail.ts'
+import { HistoryTrail } from '../../../src/store/state/mvcc/history/history-trail.ts'
 import { newestCommon } from '../../../src/store/member/repair/divergence-check.ts'
 import type { RaftStorageWrite } from '../../../src/store/raft/core/index.ts'
 import { openRaftLog } from '../../../src/store/raft/log/index.ts'
@@ -174,9 +174,9 @@ function newDisk(): MemoryDisk {
 }
 
 test('a lost history checksum resumes at the next block of revisions', (t) => {
-  const one = new RunningHistoryChecksum()
-  const other = new RunningHistoryChecksum()
-  const write = (trail: RunningHistoryChecksum, from: number, to: number): void => {
+  const one = new HistoryTrail()
+  const other = new HistoryTrail()
+  const write = (trail: HistoryTrail, from: number, to: number): void => {
     for (let revision = from; revision <= to; revision++)
       trail.add(revision, Uint8Array.of(revision))
   }
@@ -188,7 +188,7 @@ test('a lost history checksum resumes at the next block of revisions', (t) => {
   t.strictSame(other.marks.at(-1), one.marks.at(-1))
   const { sums } = newestCommon(new Map([one, other].map(({ marks }, at) => [BigInt(at), marks])))
   t.equal(sums.size, 2)
-  const third = new RunningHistoryChecksum()
+  const third = new HistoryTrail()
   if (one.stored !== undefined) third.restore(one.stored)
   write(third, 9001, 20_000)
   write(one, 9001, 20_000)

@@ -7,7 +7,7 @@ import {
   type LoadLimit,
 } from '../../../src/base/index.ts'
 import { Measure, spanOfPrefix } from '../../../src/store/member/index.ts'
-import { LoadLedger, type LoadLedgerHost } from '../../../src/store/member/load/ledger.ts'
+import { LoadLedger, type LoadLedgerHost } from '../../../src/store/member/load/load-ledger.ts'
 import { prefixOfKey, prefixOfSpan } from '../../../src/store/member/load/prefixes.ts'
 import { countWatches, laggingWatches } from '../../../src/store/member/load/watches.ts'
 import { summarizeLoad, type LoadViewer } from '../../../src/store/server/load-summary.ts'

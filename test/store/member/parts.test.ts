@@ -9,12 +9,12 @@ import {
 import type { Clock } from '../../../src/base/index.ts'
 import { Lessor } from '../../../src/store/state/lease/index.ts'
 // The parts are no one else's business, so the door does not show them.
-import { RaftEntryApplier } from '../../../src/store/member/loop/applier.ts'
+import { Applier } from '../../../src/store/member/loop/applier.ts'
 import type { Caller } from '../../../src/store/member/api.ts'
 import { LeaseExpiry } from '../../../src/store/member/upkeep/lease-expiry.ts'
-import { BATCH_BYTES_MAX, RaftLogWriter } from '../../../src/store/member/loop/log-writer.ts'
-import { RaftProposalTracker } from '../../../src/store/member/loop/proposals.ts'
-import { LinearizableReadQueue } from '../../../src/store/member/loop/read-queue.ts'
+import { BATCH_BYTES_MAX, LogWriter } from '../../../src/store/member/loop/log-writer.ts'
+import { Proposals } from '../../../src/store/member/loop/proposals.ts'
+import { ReadQueue } from '../../../src/store/member/loop/read-queue.ts'
 import { WriteWindow } from '../../../src/store/member/loop/write-window.ts'
 import { realClock } from '../../../src/os/index.ts'
 import { BatchingBackend } from '../../../src/store/member/disk/batching-backend.ts'
@@ -46,10 +46,10 @@ function watch(promise: PromiseLike<unknown>): { outcome: string } {
   return seen
 }
 
-function newProposals(world: SimWorld, queueBytesMax = 1000): RaftProposalTracker {
+function newProposals(world: SimWorld, queueBytesMax = 1000): Proposals {
   const window = new WriteWindow(world.clock, MEMBER_DEFAULTS.writeWindow, () => true)
   const limits = { timeoutMs: 7000, queueBytesMax }
-  return new RaftProposalTracker(world.clock, seededRandom(1), limits, window)
+  return new Proposals(world.clock, seededRandom(1), limits, window)
 }
 
 test('a timer of 2^31 ms or more does not fire immediately', async (t) => {
@@ -155,19 +155,14 @@ test('concurrent reads share one read index request, also when it is retried', a
     refusal: undefined as ProposalRefusal | undefined,
     applied: 0,
   }
-  const reads: LinearizableReadQueue = new LinearizableReadQueue(
-    world.clock,
-    seededRandom(1),
-    7000,
-    {
-      readIndex: (readId) => {
-        if (state.refusal === undefined) state.asked.push(readId)
-        return state.refusal
-      },
-      askSoon: () => world.clock.defer(() => reads.ask()),
-      applied: () => state.applied,
+  const reads: ReadQueue = new ReadQueue(world.clock, seededRandom(1), 7000, {
+    readIndex: (readId) => {
+      if (state.refusal === undefined) state.asked.push(readId)
+      return state.refusal
     },
-  )
+    askSoon: () => world.clock.defer(() => reads.ask()),
+    applied: () => state.applied,
+  })
   const first = [watch(reads.add()), watch(reads.add())]
   reads.ask()
   const [round = -1] = state.asked
@@ -227,7 +222,7 @@ test('the read queue releases many waiting reads in time slices', (t) => {
     after: () => ({ cancel: () => {} }),
     defer: (fire) => void later.push(fire),
   }
-  const reads = new LinearizableReadQueue(clock, seededRandom(1), 7000, {
+  const reads = new ReadQueue(clock, seededRandom(1), 7000, {
     readIndex: (readId) => {
       state.asked = readId
       return undefined
@@ -268,7 +263,7 @@ test('the log writer has one batch in flight and gathers the next', async (t) =>
   const state = { fail: false }
   const names = (writes: readonly RaftStorageWrite[]): string =>
     writes.map((write) => write.snapshot?.index ?? write.entries[0]?.index ?? 'replies').join()
-  const writer = new RaftLogWriter(world.clock, {
+  const writer = new LogWriter(world.clock, {
     append: (writes) => {
       did.push(`append ${names(writes)}`)
       return new Promise((resolve, reject) => {
@@ -385,7 +380,7 @@ test('the applier works in slices, pauses on overload and skips dropped entries'
   const later: (() => void)[] = []
   const turn = (): void => later.splice(0).forEach((act) => act())
   const log = { ...SILENT_LOG, warn: (text: string) => did.push(text) }
-  const applier = new RaftEntryApplier(
+  const applier = new Applier(
     { clock, log },
     {
       slowMs: 100,

@@ -1,13 +1,13 @@
 import { test } from 'tap'
 import { latin1ToBytes } from '../../../src/base/index.ts'
-import { RaftRequestEncoder } from '../../../src/store/member/loop/request-encoder.ts'
+import { RequestEncoder } from '../../../src/store/member/loop/request-encoder.ts'
 import { codec } from '../../../src/proto/index.ts'
 
 const requestCodec = codec('etcdserverpb.InternalRaftRequest')
 const bytes = latin1ToBytes
 
 test('the request encoder adds the ID and keeps nothing of the previous request', (t) => {
-  const encoder = new RaftRequestEncoder()
+  const encoder = new RequestEncoder()
   const put = { put: { key: bytes('a'), value: bytes('1') } }
   const remove = { deleteRange: { key: bytes('b') } }
   const plain = (request: typeof put | typeof remove, ID: bigint): Uint8Array =>

@@ -3,7 +3,7 @@ import { test, type Test } from 'tap'
 import { ApplyError } from '../../../src/store/state/apply/index.ts'
 import {
   DiskError,
-  SyncListenerPromise,
+  Later,
   NetworkError,
   SILENT_LOG,
   type LogFields,
@@ -14,7 +14,7 @@ import { MemberError, type MemberErrorCode } from '../../../src/store/member/ind
 import { MvccError, type MvccErrorCode } from '../../../src/store/state/mvcc/index.ts'
 import { codec } from '../../../src/proto/index.ts'
 import {
-  EncodedReplyPieces,
+  EncodedPieces,
   RpcError,
   type RpcCallContext,
   type RpcServiceTable,
@@ -296,13 +296,13 @@ test("an error in the middle of a chunked reply maps to etcd's gRPC status", asy
     yield new Uint8Array(1)
     throw new MvccError('compacted')
   }
-  const Range = async (): Promise<EncodedReplyPieces<never>> => new EncodedReplyPieces(2, pieces())
+  const Range = async (): Promise<EncodedPieces<never>> => new EncodedPieces(2, pieces())
   const member = { leader: () => 1n, move: NO_MOVE, learner: () => false }
   const services = admitted({ 'etcdserverpb.KV': { Range } }, member, SILENT_LOG)
   const reply = await services['etcdserverpb.KV']?.Range?.(rangeRequest(true), call())
-  t.ok(reply instanceof EncodedReplyPieces)
+  t.ok(reply instanceof EncodedPieces)
   const message = 'etcdserver: mvcc: required revision has been compacted'
-  const whole = (reply as EncodedReplyPieces<never>).whole()
+  const whole = (reply as EncodedPieces<never>).whole()
   await t.rejects(whole, { code: 'OutOfRange', message })
 })
 
@@ -348,9 +348,9 @@ test('slow gRPC calls are logged without their content, and rate-limited', async
     ...SILENT_LOG,
     warn: (text: string, fields = {}) => void lines.push({ text, ...fields }),
   }
-  const answers: SyncListenerPromise<object>[] = []
+  const answers: Later<object>[] = []
   const wait = () => {
-    const answer = new SyncListenerPromise<object>()
+    const answer = new Later<object>()
     answers.push(answer)
     return answer
   }

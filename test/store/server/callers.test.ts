@@ -2,7 +2,7 @@ import { createHmac, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import { test, type Test } from 'tap'
 import { AuthStore, AuthError } from '../../../src/store/state/auth/index.ts'
-import { SyncListenerPromise } from '../../../src/base/index.ts'
+import { Later } from '../../../src/base/index.ts'
 import type { Member } from '../../../src/store/member/index.ts'
 import {
   createAuthService,
@@ -11,12 +11,12 @@ import {
 import { authorized } from '../../../src/store/server/auth/authorization.ts'
 import { bcryptHasher } from '../../../src/store/server/auth/bcrypt-hasher.ts'
 import {
-  CallerAuthenticator,
+  Authenticator,
   type JwtTokenProvider,
-} from '../../../src/store/server/auth/callers.ts'
-import { PasswordHashQueue } from '../../../src/store/server/auth/hash-queue.ts'
+} from '../../../src/store/server/auth/authenticator.ts'
+import { HashQueue } from '../../../src/store/server/auth/hash-queue.ts'
 import { jwtTokens, type JwtOptions } from '../../../src/store/server/auth/jwt.ts'
-import { CachingPasswordVerifier } from '../../../src/store/server/auth/password-checks.ts'
+import { PasswordVerifier } from '../../../src/store/server/auth/password-verifier.ts'
 import { permitWatch } from '../../../src/store/server/services/watch/permission.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
 import { newLedger } from './ledger-fixture.ts'
@@ -69,7 +69,7 @@ test('password checks run two at a time, and a correct password is cached', asyn
     },
   }
   const auth = authWith('secret')
-  const checks = new CachingPasswordVerifier(hasher)
+  const checks = new PasswordVerifier(hasher)
   const check = (name: string, password = 'secret') =>
     codeOf(async () => {
       if ((await checks.isRight(auth, { name, password }, caller)) !== true)
@@ -103,7 +103,7 @@ test('a flood of password guesses does not lock out a valid login', async (t) =>
     return password === hash
   }
   const auth = authWith('secret')
-  const checks = new CachingPasswordVerifier({ hash: async (password) => password, matches })
+  const checks = new PasswordVerifier({ hash: async (password) => password, matches })
   const check = (password: string, from = caller) =>
     checks.isRight(auth, { name: 'u', password }, from)
   t.equal(await check('secret'), true)
@@ -134,7 +134,7 @@ test('a flood of password guesses does not lock out a valid login', async (t) =>
 })
 
 test('a burst of logins from one address does not delay another address', async (t) => {
-  const queue = new PasswordHashQueue()
+  const queue = new HashQueue()
   const order: string[] = []
   const logIn = (peer: string, user: string) =>
     queue.run({ aborted: false, peer }, { name: user, password: '' }, async () => order.push(user))
@@ -145,7 +145,7 @@ test('a burst of logins from one address does not delay another address', async 
 })
 
 test('the password hash queue is bounded in bytes, per address and in total', async (t) => {
-  const queue = new PasswordHashQueue()
+  const queue = new HashQueue()
   const password = 'x'.repeat(1024 * 1024)
   const served = async (addresses: number): Promise<number> => {
     const calls = Array.from({ length: 40 }, (_, at) =>
@@ -162,7 +162,7 @@ test('the password hash queue is bounded in bytes, per address and in total', as
 })
 
 test('queueing a login does not scan the whole password hash queue', async (t) => {
-  const queue = new PasswordHashQueue()
+  const queue = new HashQueue()
   let looks = 0
   const counted = {
     peer: caller.peer,
@@ -299,7 +299,7 @@ function memberWith(auth: AuthStore) {
     linearizable: () => {
       if (applied < 7) auth.login('u', 'late.7')
       applied = 7
-      const now = new SyncListenerPromise<void>()
+      const now = new Later<void>()
       now.settle()
       return now
     },
@@ -316,7 +316,7 @@ test('the server identifies a caller by its token, or else by its certificate', 
     commonName?: string,
     signedTokens?: JwtTokenProvider,
   ) => {
-    const callers = new CallerAuthenticator(memberWith(auth), {
+    const callers = new Authenticator(memberWith(auth), {
       signedTokens,
       certificateNames: true,
     })
@@ -356,7 +356,7 @@ test("a caller's permissions come from the auth state after a snapshot install",
       status: () => ({ raft: { applied: 5 } }),
       linearizable: () => {
         member.auth = after
-        const now = new SyncListenerPromise<void>()
+        const now = new Later<void>()
         now.settle()
         return now
       },
@@ -369,19 +369,13 @@ test("a caller's permissions come from the auth state after a snapshot install",
 
   const watched = lagging()
   const key = { key: Uint8Array.of(1), rangeEnd: new Uint8Array(0) }
-  const permission = await permitWatch(
-    watched,
-    new CallerAuthenticator(watched, options),
-    call,
-    key,
-  )
+  const permission = await permitWatch(watched, new Authenticator(watched, options), call, key)
   t.match(permission, { refusal: /PermissionDenied/ })
 
   const hashed = lagging()
   const service = { Hash: () => ({ hash: 1 }) }
   const all = { 'etcdserverpb.Maintenance': service }
   const { Hash } =
-    authorized(all, hashed, new CallerAuthenticator(hashed, options))['etcdserverpb.Maintenance'] ??
-    {}
+    authorized(all, hashed, new Authenticator(hashed, options))['etcdserverpb.Maintenance'] ?? {}
   t.equal(await codeOf(() => Hash?.({}, call)), 'permissionDenied')
 })

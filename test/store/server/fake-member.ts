@@ -1,4 +1,4 @@
-import { doubling, DurationHistogram, SyncListenerPromise } from '../../../src/base/index.ts'
+import { doubling, DurationHistogram, Later } from '../../../src/base/index.ts'
 import { type MemberMetrics, type MemberStatus } from '../../../src/store/member/index.ts'
 import { storeMetrics } from '../../../src/store/member/metrics/member-metrics.ts'
 import { HubWorld } from '../state/mvcc/watch-fixture.ts'
@@ -52,10 +52,10 @@ export class FakeMember {
     for (const listener of this.#listeners) listener(leader)
   }
 
-  linearizable(): SyncListenerPromise<void> {
+  linearizable(): Later<void> {
     this.reads += 1
-    if (this.readFailure !== undefined) return SyncListenerPromise.failed(this.readFailure)
-    const read = new SyncListenerPromise<void>()
+    if (this.readFailure !== undefined) return Later.failed(this.readFailure)
+    const read = new Later<void>()
     if (!this.hangs) read.settle()
     return read
   }

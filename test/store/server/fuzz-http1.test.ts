@@ -1,7 +1,7 @@
 import { duplexPair } from 'node:stream'
 import { test } from 'tap'
 import { REST_PATHS } from '../../../src/store/server/gateway/index.ts'
-import { MemberHttpEndpoints } from '../../../src/store/server/http/index.ts'
+import { HttpEndpoints } from '../../../src/store/server/http/index.ts'
 import { toJson } from '../../../src/proto/index.ts'
 import { randomMessage } from '../../proto/random-message.ts'
 import { gatewaySite } from './start-gateway.ts'
@@ -50,7 +50,7 @@ const soon = (): Promise<void> => new Promise((resolve) => void setImmediate(res
 
 void test('the HTTP/1 server handles fuzzed requests and WebSockets without an unexpected error', async (t) => {
   const { seen, site } = gatewaySite()
-  const server = new MemberHttpEndpoints(site)
+  const server = new HttpEndpoints(site)
   let answered = 0
   const { slowest, grown } = await fuzz(inputsAt(20), async () => {
     const [near, far] = duplexPair()

@@ -17,7 +17,7 @@ import {
   countCalls,
   createMetrics,
   debugPages,
-  MemberHttpEndpoints,
+  HttpEndpoints,
   startHttpServer,
 } from '../../../src/store/server/http/index.ts'
 import { put } from '../state/mvcc/watch-fixture.ts'
@@ -438,7 +438,7 @@ test("the command line is shown without passwords and the cluster's token", (t) 
 test('the client port serves HTTP/1 beside gRPC with both gRPC engines', async (t) => {
   for (const engine of [http2Engine, grpcJsEngine]) {
     const member = new FakeMember()
-    const site = new MemberHttpEndpoints({
+    const site = new HttpEndpoints({
       member,
       metrics: createMetrics(member),
       log: SILENT_LOG,

@@ -8,8 +8,8 @@ import {
   type LeaseLeasesResponse,
   type LeaseTimeToLiveResponse,
 } from '../../../src/proto/index.ts'
-import type { RpcCallContext, EncodedReplyPieces } from '../../../src/rpc/index.ts'
-import type { CallerAuthenticator } from '../../../src/store/server/auth/callers.ts'
+import type { RpcCallContext, EncodedPieces } from '../../../src/rpc/index.ts'
+import type { Authenticator } from '../../../src/store/server/auth/authenticator.ts'
 import { answerInOrder } from '../../../src/store/server/services/answer-in-order.ts'
 import { createLeaseService } from '../../../src/store/server/services/lease.ts'
 import { MemoryBackend } from '../state/mvcc/memory-world.ts'
@@ -32,7 +32,7 @@ function serve(member: object, clock: SlowClock): ReturnType<typeof createLeaseS
     ...member,
   }
   const times = { ...options, clock: clock as unknown as Clock }
-  return createLeaseService(served as unknown as Member, times, {} as CallerAuthenticator)
+  return createLeaseService(served as unknown as Member, times, {} as Authenticator)
 }
 
 test('LeaseLeases lists many leases in time slices, ordered by expiry', async (t) => {
@@ -41,7 +41,7 @@ test('LeaseLeases lists many leases in time slices, ordered by expiry', async (t
   const clock = new SlowClock()
   const service = serve({ lessor }, clock)
   const pieces = await service.LeaseLeases({}, {} as RpcCallContext)
-  const whole = await (pieces as EncodedReplyPieces<LeaseLeasesResponse>).whole()
+  const whole = await (pieces as EncodedPieces<LeaseLeasesResponse>).whole()
   const { header, leases } = codec('etcdserverpb.LeaseLeasesResponse').decode(whole)
   t.match(header, { clusterId: 7n, revision: 1 })
   const ttls = leases.map(({ ID }) => lessor.grantedTtl(ID))
@@ -70,7 +70,7 @@ test('LeaseTimeToLive on a lagging member checks current auth before listing key
   } as unknown as Member
   const clock = new SlowClock() as unknown as Clock
   const options = { clock, electionMs: 1000, heartbeatMs: 100, random: seededRandom(1) }
-  const service = createLeaseService(member, options, {} as CallerAuthenticator)
+  const service = createLeaseService(member, options, {} as Authenticator)
   const asked = async () => service.LeaseTimeToLive({ ID: 1n, keys: true }, {} as RpcCallContext)
   await t.rejects(asked(), { code: 'userNameEmpty' })
 })
@@ -111,7 +111,7 @@ test('LeaseTimeToLive encodes a long key list in time slices', async (t) => {
     { ID: 5n, keys: true },
     call,
   )
-  const whole = await (answer as EncodedReplyPieces<LeaseTimeToLiveResponse>).whole()
+  const whole = await (answer as EncodedPieces<LeaseTimeToLiveResponse>).whole()
   const told = reply.decode(whole)
   t.match(told, { header: { clusterId: 7n }, ID: 5n, TTL: 9, grantedTTL: 10 })
   t.ok(Buffer.concat(told.keys).equals(Buffer.concat(keys)))

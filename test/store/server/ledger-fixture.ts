@@ -1,4 +1,4 @@
-import { LoadLedger, type LoadLedgerHost } from '../../../src/store/member/load/ledger.ts'
+import { LoadLedger, type LoadLedgerHost } from '../../../src/store/member/load/load-ledger.ts'
 import { ManualClock } from '../../harness/manual-clock.ts'
 
 /** A ledger for a member that is a fake. Its clock stands still unless the test gives one. */

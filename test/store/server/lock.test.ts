@@ -11,7 +11,7 @@ import {
 } from '../../../src/base/index.ts'
 import type { RunningMember } from '../../../src/store/member/index.ts'
 import { method } from '../../../src/proto/index.ts'
-import { LockKeyWaitQueue } from '../../../src/store/server/services/creation-queue.ts'
+import { LockQueue } from '../../../src/store/server/services/lock-queue.ts'
 import { createWorld, SimMemberCluster, type SimWorld } from '../../../src/verify/sim/index.ts'
 import { SimChannel } from '../../../src/verify/sim/network/rpc-channel.ts'
 import { del, HubWorld, put } from '../state/mvcc/watch-fixture.ts'
@@ -160,7 +160,7 @@ test('the lock queue loads existing keys in time slices and misses no delete', a
     after: () => ({ cancel: () => {} }),
     defer: (turn) => void turns.push(turn),
   }
-  const queue = new LockKeyWaitQueue({ store, watchHub }, clock, bytes('n/'))
+  const queue = new LockQueue({ store, watchHub }, clock, bytes('n/'))
   const started = queue.start()
   let slices = 1
   for (let turn = turns.shift(); turn !== undefined; turn = turns.shift(), slices++) {
@@ -195,7 +195,7 @@ test('the lock queue frees waiters that leave while the holder stays', async (t)
     after: () => ({ cancel: () => {} }),
     defer: (turn) => turn(),
   }
-  const queues = [new LockKeyWaitQueue({ store, watchHub }, clock, bytes('n/'))]
+  const queues = [new LockQueue({ store, watchHub }, clock, bytes('n/'))]
   await queues[0]?.start()
   for (let came = 0; came < 10_000; came++) {
     const key = `n/${came}`.padEnd(2_000)

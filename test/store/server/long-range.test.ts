@@ -1,10 +1,5 @@
 import { test } from 'tap'
-import {
-  seededRandom,
-  TimeSliceScheduler,
-  type Clock,
-  type Random,
-} from '../../../src/base/index.ts'
+import { seededRandom, TimeSlicer, type Clock, type Random } from '../../../src/base/index.ts'
 import { MemberError, type Member } from '../../../src/store/member/index.ts'
 import { range, type MvccStore } from '../../../src/store/state/mvcc/index.ts'
 import {
@@ -13,7 +8,7 @@ import {
   type RangeResponse,
   type RangeStreamResponse,
 } from '../../../src/proto/index.ts'
-import type { RpcCallContext, EncodedReplyPieces, ReplySink } from '../../../src/rpc/index.ts'
+import type { RpcCallContext, EncodedPieces, ReplySink } from '../../../src/rpc/index.ts'
 import { createKvService } from '../../../src/store/server/services/kv.ts'
 import { isLongRange, longRange } from '../../../src/store/server/services/long-range.ts'
 import { shuffled } from '../../../src/verify/sim/draw.ts'
@@ -35,7 +30,7 @@ class RangeFixture {
   readonly #caller = new AbortController()
   readonly time = {
     clock: this.clock as unknown as Clock,
-    turns: new TimeSliceScheduler(this.clock),
+    turns: new TimeSlicer(this.clock),
   }
 
   constructor() {
@@ -70,7 +65,7 @@ class RangeFixture {
     this.#caller.abort()
   }
 
-  begin(request: RangeRequest): Promise<EncodedReplyPieces<RangeResponse>> {
+  begin(request: RangeRequest): Promise<EncodedPieces<RangeResponse>> {
     const { signal } = this.#caller
     const call: RpcCallContext = {
       signal,
@@ -284,7 +279,7 @@ test('a compaction waits for a long Range, but only until a timeout', async (t) 
 
 test('long requests share the event loop, one bounded time slice per turn', async (t) => {
   const clock = { time: 0, rounds: [] as (() => void)[] }
-  const turns = new TimeSliceScheduler({
+  const turns = new TimeSlicer({
     now: () => clock.time,
     defer: (fire) => void clock.rounds.push(fire),
   })

@@ -5,7 +5,7 @@ import { codec, method, type Init, type RangeRequest } from '../../../src/proto/
 import type { RpcServiceTable } from '../../../src/rpc/index.ts'
 import { watchInvariants } from '../../../src/store/server/interceptors.ts'
 import { createMetrics } from '../../../src/store/server/http/index.ts'
-import { CallWorkHistograms } from '../../../src/store/server/index.ts'
+import { WorkTimes } from '../../../src/store/server/index.ts'
 import { createKvService } from '../../../src/store/server/services/kv.ts'
 import { createWorld, SimMemberCluster, type SimWorld } from '../../../src/verify/sim/index.ts'
 import { SimChannel } from '../../../src/verify/sim/network/rpc-channel.ts'
@@ -113,7 +113,7 @@ test('metrics count peer disconnects, and snapshots at sender and receiver', asy
     'it has it from the leader alone',
   )
   t.equal(snapshotApplying, false)
-  const details = { workTimes: new CallWorkHistograms(world.clock) }
+  const details = { workTimes: new WorkTimes(world.clock) }
   const got = await scrape(memberOf(cluster, behind), details)
   t.equal(got.get('etcd_snap_db_save_total_duration_seconds_count'), 1)
   const gave = await scrape(leader, details)
@@ -129,7 +129,7 @@ test("the key index's share of compaction pauses has its own histogram", async (
   for (let at = 0; at < 1200; at++) await put(world, leader, `k${at % 600}`)
   await world.settle(leader.propose({ compaction: { revision: 1100, physical: false } }, FOREVER))
   await world.runFor(2000)
-  const after = await scrape(leader, { workTimes: new CallWorkHistograms(world.clock) })
+  const after = await scrape(leader, { workTimes: new WorkTimes(world.clock) })
   const name = 'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds'
   const all = after.get('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds_count') ?? 0
   const ofIndex = after.get(`${name}_count`) ?? 0
@@ -152,7 +152,7 @@ test('with --metrics extensive, ranges and watch sends are timed', async (t) => 
   const [world, cluster] = await started(6)
   const leader = leaderOf(cluster)
   for (let at = 0; at < 2001; at++) await put(world, leader, `k${at}`)
-  const workTimes = new CallWorkHistograms(world.clock)
+  const workTimes = new WorkTimes(world.clock)
   const kv = createKvService(leader, {
     clock: world.clock,
     maxRequestBytes: 1_500_000,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'tap'
 import { createMetrics } from '../../../src/store/server/http/index.ts'
-import { CallWorkHistograms } from '../../../src/store/server/index.ts'
+import { WorkTimes } from '../../../src/store/server/index.ts'
 import { ManualClock } from '../../harness/manual-clock.ts'
 import { FakeMember } from './fake-member.ts'
 
@@ -56,7 +56,7 @@ function parse(text: string): readonly Series[] {
 }
 
 test("metrics match etcd's names, types, labels and buckets, or are listed as omitted", async (t) => {
-  const workTimes = new CallWorkHistograms(new ManualClock())
+  const workTimes = new WorkTimes(new ManualClock())
   const text = await createMetrics(new FakeMember(), { workTimes }).text()
   const series = parse(text)
   const [, leftOut = ''] = readFileSync('docs/store/reference/metrics.md', 'utf8').split(

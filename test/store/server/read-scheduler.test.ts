@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { SyncListenerPromise } from '../../../src/base/index.ts'
+import { Later } from '../../../src/base/index.ts'
 import { ReadScheduler } from '../../../src/store/server/services/read-scheduler.ts'
 import { newLedger } from './ledger-fixture.ts'
 
@@ -7,7 +7,7 @@ function fixture() {
   let now = 0
   const load = newLedger()
   const linearizable = () => {
-    const reached = new SyncListenerPromise<void>()
+    const reached = new Later<void>()
     reached.settle()
     return reached
   }

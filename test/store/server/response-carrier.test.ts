@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'tap'
 import { RpcError } from '../../../src/rpc/index.ts'
-import { HttpReplyWriter } from '../../../src/store/server/gateway/response-carrier.ts'
+import { ReplyWriter } from '../../../src/store/server/gateway/reply-writer.ts'
 
 // On a stream of lease renewals, bad JSON can end the response before an earlier request's reply.
 void test('the JSON gateway drops a reply that comes after its stream has ended', async (t) => {
@@ -11,7 +11,7 @@ void test('the JSON gateway drops a reply that comes after its stream has ended'
   const server = createServer((_, response) => {
     // The gateway has no such listener, so there the error would end the member.
     response.on('error', (error) => errors.push(error))
-    const carrier = new HttpReplyWriter(response)
+    const carrier = new ReplyWriter(response)
     carrier.streams = true
     carrier.refuse(new RpcError('InvalidArgument', 'bad JSON'))
     carrier.line('{"result":{}}')

@@ -1,7 +1,7 @@
 import type { Test } from 'tap'
 import { latin1ToBytes, type LogFields, SILENT_LOG } from '../../../src/base/index.ts'
 import { codec } from '../../../src/proto/index.ts'
-import { EncodedReplyPieces, RpcError, type RpcServiceTable } from '../../../src/rpc/index.ts'
+import { EncodedPieces, RpcError, type RpcServiceTable } from '../../../src/rpc/index.ts'
 import { JsonGateway } from '../../../src/store/server/gateway/index.ts'
 import {
   createMetrics,
@@ -44,7 +44,7 @@ function services(seen: Seen): RpcServiceTable {
           piece({ kvs }),
           piece({ kvs, count: 4 }),
         ]
-        return EncodedReplyPieces.of(limit === 0 ? pieces : [piece({})])
+        return EncodedPieces.of(limit === 0 ? pieces : [piece({})])
       },
       DeleteRange: (_, call) =>
         new Promise((_resolve, reject) => {

@@ -1,5 +1,5 @@
 import { createStateMachine, type StateMachine } from '../../../src/store/state/apply/index.ts'
-import { EtcdDatabaseReader, writeBackup } from '../../../src/store/snapshot/index.ts'
+import { EtcdDatabase, writeBackup } from '../../../src/store/snapshot/index.ts'
 import { restoreState, type StateRestoreCounts } from '../../../src/store/snapshot/restore-state.ts'
 import { latin1ToBytes, type Clock, type DiskStoreReadView } from '../../../src/base/index.ts'
 import { realClock } from '../../../src/os/index.ts'
@@ -43,8 +43,8 @@ export async function fileOf(
 }
 
 /** The file without its checksum, to be read. */
-export function openBackup(file: Uint8Array): EtcdDatabaseReader {
-  return new EtcdDatabaseReader(sourceOf(file.subarray(0, file.length - SUM_BYTES)))
+export function openBackup(file: Uint8Array): EtcdDatabase {
+  return new EtcdDatabase(sourceOf(file.subarray(0, file.length - SUM_BYTES)))
 }
 
 /** A member that a file was restored to. */

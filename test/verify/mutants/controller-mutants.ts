@@ -24,7 +24,7 @@ export const CONTROLLERS: readonly Mutant[] = [
   {
     name: 'runs a fence that is checked before the transaction, and not in it',
     patch: {
-      file: 'kube/apiserver/storage/fence',
+      file: 'kube/apiserver/storage/leader-write-fences',
       find: 'text, [...within, lease], attachment',
       instead: 'text, within, attachment',
     },
@@ -39,7 +39,11 @@ export const CONTROLLERS: readonly Mutant[] = [
   },
   {
     name: 'runs a controller runner that plans before it sees its own writes',
-    patch: { file: 'kube/client/runner/runner', find: 'await execution.seen();', instead: '' },
+    patch: {
+      file: 'kube/client/runner/controller-runner',
+      find: 'await execution.seen();',
+      instead: '',
+    },
     world: cluster(['deployments'], STALE),
     seedsMax: 5,
   },
@@ -76,7 +80,7 @@ export const CONTROLLERS: readonly Mutant[] = [
   {
     name: 'runs a controller runner that creates a second pod if a response is lost',
     patch: {
-      file: 'kube/client/runner/execution',
+      file: 'kube/client/runner/reconcile-write-executor',
       find: '() => request(client, write)',
       instead: `((attempts) => () => {
         const { metadata } = write.object
@@ -161,7 +165,7 @@ export const CONTROLLERS: readonly Mutant[] = [
   {
     name: 'runs a quota controller that does not wake when an object is deleted',
     patch: {
-      file: 'kube/controllers/quota/counted',
+      file: 'kube/controllers/quota/quota-object-tracker',
       find: 'if (!isSame)',
       instead: 'if (!isSame && now !== undefined)',
     },
@@ -181,7 +185,7 @@ export const CONTROLLERS: readonly Mutant[] = [
   {
     name: 'runs a scheduler that gives away the room of a pod that is still stopping',
     patch: {
-      file: 'kube/scheduler/tracker',
+      file: 'kube/scheduler/scheduler-cache-updater',
       find: '(nodeName === undefined && isDeleting(now))',
       instead: 'isDeleting(now)',
     },

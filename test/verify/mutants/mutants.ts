@@ -186,7 +186,7 @@ const STORAGE: readonly Mutant[] = [
   {
     name: 'does not sync its log',
     patch: patch(
-      'store/raft/log/raft-log',
+      'store/raft/log/durable-log',
       'batch(writes, { sync: true })',
       'batch(writes, { sync: false })',
     ),
@@ -292,7 +292,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'leaves some keys undeleted',
     patch: patch(
-      'store/state/mvcc/write',
+      'store/state/mvcc/write-txn',
       'seen(index);',
       'if (place === 2) return true; seen(index);',
     ),
@@ -312,7 +312,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'compacts a version that can still be read',
     patch: patch(
-      'store/state/mvcc/history/compaction',
+      'store/state/mvcc/history/history-compactor',
       'index.firstKept(this.#scheduled)',
       'index.firstKept(this.#scheduled + 3)',
     ),
@@ -322,7 +322,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'loses an event of a revision with several',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'of written?.events ?? []',
       'of (written?.events ?? []).slice(0, 2)',
     ),
@@ -332,7 +332,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'forgets what watchers are owed when a snapshot comes',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'Math.max(watcher.next, reached + 1)',
       'Math.max(watcher.next, this.revision + 1)',
     ),
@@ -342,7 +342,7 @@ const STATE: readonly Mutant[] = [
   {
     name: 'reports progress before the events',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'return told && watcher.startRevision <= this.revision',
       'return true',
     ),
@@ -365,14 +365,18 @@ const STATE: readonly Mutant[] = [
 const WATCHES: readonly Mutant[] = [
   {
     name: 'reports progress to a stream when one of its watches is there (#15220)',
-    patch: patch('store/server/services/watch/stream', '!watchers.every(', '!watchers.some('),
+    patch: patch(
+      'store/server/services/watch/server-watch-stream',
+      '!watchers.every(',
+      '!watchers.some(',
+    ),
     world: MEMBERS,
     seedsMax: 30,
   },
   {
     name: 'reports progress of before a watch was to start (#20221)',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       `const told = watcher.state === 'synced' && watcher.next <= this.revision + 1;
        return told && watcher.startRevision <= this.revision`,
       `return watcher.state === 'synced'`,
@@ -383,7 +387,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'tells a watch of the future what was before (#20221)',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'if (watcher.next > revision) continue; const batch',
       'const batch',
     ),
@@ -393,7 +397,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'begins watches anew when a snapshot comes (#15271)',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'Math.max(watcher.next, reached + 1)',
       'Math.max(watcher.startRevision, 1)',
     ),
@@ -403,7 +407,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'tells the last event again when a watch goes on (#17247)',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       `if (watcher.state !== 'stalled') return;`,
       `if (watcher.state !== 'stalled') return; watcher.next -= 1;`,
     ),
@@ -413,7 +417,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'loses events of a watch that is not read (#17529)',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'watcher.next = revision; if',
       'watcher.next = revision + 1; if',
     ),
@@ -423,7 +427,7 @@ const WATCHES: readonly Mutant[] = [
   {
     name: 'takes the revision of a compaction for compacted',
     patch: patch(
-      'store/state/mvcc/watch/hub',
+      'store/state/mvcc/watch/watch-hub',
       'watcher.next < compactRevision',
       'watcher.next <= compactRevision',
     ),
@@ -446,7 +450,7 @@ const ACCESS: readonly Mutant[] = [
   {
     name: 'forgets in a restart how often users and roles had changed (#14571)',
     patch: patch(
-      'store/state/auth/auth',
+      'store/state/auth/auth-store',
       'this.#state = decodeState(value)',
       'this.#state = { ...decodeState(value), revision: 1 }',
     ),
@@ -455,7 +459,7 @@ const ACCESS: readonly Mutant[] = [
   },
   {
     name: 'goes by permissions that were taken back',
-    patch: patch('store/state/auth/auth', 'this.#spans.clear()', 'void 0'),
+    patch: patch('store/state/auth/auth-store', 'this.#spans.clear()', 'void 0'),
     world: members(['access']),
     seedsMax: 10,
   },
@@ -578,14 +582,18 @@ const CLIENT: readonly Mutant[] = [
 const OBJECTS: readonly Mutant[] = [
   {
     name: 'writes over an object that has changed since it was seen',
-    patch: patch('kube/apiserver/storage/object-store', '.if(this.#isStill(path, seen),', '.if('),
+    patch: patch(
+      'kube/apiserver/storage/etcd-object-store',
+      '.if(this.#isStill(path, seen),',
+      '.if(',
+    ),
     world: members(['objects']),
     seedsMax: 3,
   },
   {
     name: 'takes an unanswered write of an object for not done when another has followed',
     patch: patch(
-      'kube/apiserver/storage/object-store',
+      'kube/apiserver/storage/etcd-object-store',
       'throw unknown;',
       "return { type: 'changed', stored };",
     ),
@@ -601,7 +609,7 @@ const OBJECTS: readonly Mutant[] = [
   {
     name: 'keeps the watchers of objects when its cache has lost history',
     patch: patch(
-      'kube/apiserver/verbs/watch/watch-feed',
+      'kube/apiserver/verbs/watch/api-watch-event-feed',
       'if (this.#cache.logs !== this.#logs)',
       'if (false)',
     ),

@@ -30,7 +30,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'a dead node is never suspected',
     patch: {
-      file: 'kube/network/failover/detector',
+      file: 'kube/network/failover/node-failure-detector',
       find: 'overdue >= TCP_PROBES_MAX',
       instead: 'false',
     },

@@ -17,7 +17,7 @@ import {
   SimKubeCluster,
   type SimClusterShape,
 } from '../../../src/verify/sim/cluster/kube-cluster.ts'
-import { createWorld } from '../../../src/verify/sim/world.ts'
+import { createWorld } from '../../../src/verify/sim/sim-world.ts'
 import { followStore, holderOf } from '../../../src/verify/workloads/cluster/index.ts'
 import { present } from '../../harness/values.ts'
 

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { RaftChecker } from '../../../src/verify/sim/raft/checker.ts'
+import { RaftChecker } from '../../../src/verify/sim/raft/raft-checker.ts'
 import { SimRaftCluster } from '../../../src/verify/sim/raft/cluster.ts'
 import { runRaftSeed, runRaftSeeds, SimRunTrace } from '../../../src/verify/sim/index.ts'
 import type { RaftSimProfile } from '../../../src/verify/sim/index.ts'

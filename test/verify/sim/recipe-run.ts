@@ -18,7 +18,7 @@ import {
   type SimWorld,
 } from '../../../src/verify/sim/index.ts'
 import { CLIENTS } from '../../../src/verify/sim/members/fault-kinds.ts'
-import { MemberFaultInjector } from '../../../src/verify/sim/members/faults.ts'
+import { MemberFaultInjector } from '../../../src/verify/sim/members/member-fault-injector.ts'
 import { SimChannel } from '../../../src/verify/sim/network/rpc-channel.ts'
 
 const MACHINES = [CLIENTS, 'remote']

@@ -3,7 +3,7 @@ import type { ConsoleAction, ConsoleActionCalls } from '../../protocol/index.ts'
 import { CallError, type ConsoleCallHandlers, type PreparedAction } from '../call.ts'
 import { applyObjects } from '../kube/apply.ts'
 import { drainNode, restoreObject } from '../kube/insight.ts'
-import type { OpenConsoleSession } from '../session/sessions.ts'
+import type { OpenConsoleSession } from '../session/console-sessions.ts'
 import { rewindKeys } from '../store/past/index.ts'
 
 const HANDLERS = new Map<string, (params: never, context: never) => unknown>([

@@ -3,7 +3,7 @@ import type { ApiServerConnectionConfig } from '../../../kube/client/access.ts'
 import { ApiClient, ApiRefusal } from '../../../kube/client/api-client.ts'
 import { HttpRefusal } from '../http/messages.ts'
 import { openKube, type ConsoleKubeAccess } from '../kube/access.ts'
-import type { ConsoleUserAccess } from './sessions.ts'
+import type { ConsoleUserAccess } from './console-sessions.ts'
 
 const REVIEW_PATH = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
 const REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }

@@ -3,7 +3,7 @@ import { ClientError } from '../../../client/index.ts'
 import { method } from '../../../proto/index.ts'
 import { HttpRefusal } from '../http/messages.ts'
 import type { ConsoleStoreTarget } from '../options.ts'
-import type { ConsoleUserAccess } from './sessions.ts'
+import type { ConsoleUserAccess } from './console-sessions.ts'
 import { openClient, openStore, withoutCredentials } from './store-access.ts'
 
 const authenticateMethod = method('etcdserverpb.Auth', 'Authenticate')

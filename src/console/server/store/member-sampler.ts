@@ -2,7 +2,7 @@ import { showId, sleep, type Clock } from '../../../base/index.ts'
 import type { Client, MemberInfo } from '../../../client/index.ts'
 import type { ConsoleMemberSample, AllMembersSample } from '../../protocol/index.ts'
 import { CallError, isDenial, type ConsoleCallContext, type ConsoleStoreAccess } from '../call.ts'
-import { MemberStatusProbe } from './probe.ts'
+import { MemberStatusProbe } from './member-status-probe.ts'
 
 const SAMPLE_MS = 1000
 /** A sample waits this long for a slow member, and then takes its previous answer. */

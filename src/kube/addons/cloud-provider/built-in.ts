@@ -10,7 +10,7 @@ import {
 import { areAllSimulated } from '../../api/objects/simulated.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { selectionByName } from '../../client/kube-client.ts'
 import { allocate } from './allocate.ts'
 import { parsePool } from './pool.ts'

@@ -1,7 +1,7 @@
 import { Node } from '../../api/generated/core.ts'
 import { isUninitialized, UNINITIALIZED_TAINT, wantsProvider } from '../../api/objects/cloud.ts'
 import { isSame } from '../../api/objects/same.ts'
-import { normal, type KubeEventDraft } from '../../client/events.ts'
+import { normal, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { patch } from '../../client/runner/writes.ts'
 import type { CloudProvider } from './provider.ts'

@@ -1,7 +1,7 @@
 import type { Node, NodeAddress, Service } from '../../api/generated/core.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import type { KubeEventDraft } from '../../client/events.ts'
+import type { KubeEventDraft } from '../../client/event-recorder.ts'
 
 /**
  * What knows the machines and the network around a cluster. It decides from cached Nodes, Services

@@ -15,7 +15,7 @@ import {
 } from '../../api/objects/conditions.ts'
 import { keyOf, oldestFirst } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import { normal, warning, type KubeEventDraft } from '../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,

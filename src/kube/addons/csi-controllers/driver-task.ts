@@ -1,4 +1,4 @@
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import { hasStatus } from '../../client/kube-client.ts'
 import type { ReconcileContext, ReconcilePlan } from '../../client/runner/controller.ts'
 import { task, type ControllerTask } from '../../client/runner/writes.ts'

@@ -3,7 +3,7 @@ import { CSIDriver, StorageClass } from '../../api/generated/storage.ts'
 import { followsSource, sourceKindOf } from '../../api/objects/csi.ts'
 import { keyOf, keysOf } from '../../api/objects/resource.ts'
 import { classNameOf, PROVISIONER, SELECTED_NODE } from '../../api/objects/volumes.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import {
   defineController,

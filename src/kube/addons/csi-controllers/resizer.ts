@@ -1,7 +1,7 @@
 import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { refersTo } from '../../api/objects/volumes.ts'
-import { normal, type KubeEventDraft } from '../../client/events.ts'
+import { normal, type KubeEventDraft } from '../../client/event-recorder.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import {
   defineController,

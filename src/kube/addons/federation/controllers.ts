@@ -11,7 +11,7 @@ import {
 } from '../../client/runner/controller.ts'
 import { task, type ControllerTask } from '../../client/runner/writes.ts'
 import { accessIn, CREDENTIALS, credentialsName } from './credentials.ts'
-import { MemberClusterLinks, type MemberClusterDialer } from './members/members.ts'
+import { MemberClusterLinks, type MemberClusterDialer } from './members/member-cluster-links.ts'
 import { removal, type MemberClusterWrites } from './plan/changes.ts'
 import { isBeingEmptied, planCluster } from './plan/cluster.ts'
 import {

@@ -2,7 +2,7 @@ import type { Condition } from '../../api/generated/meta.ts'
 import { conditionOf, withCondition } from '../../api/objects/conditions.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { update, type Write } from '../../client/runner/writes.ts'
 import type { AnyGatewayRoute, ParentRef, RouteParentStatus } from './types.ts'
 

@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice, type Endpoint } from '../../api/generated/discovery.ts'
 import { compareText, keyOf, type ObjectName } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import type { ProxyServerPool, ProxyBackendServer } from './model.ts'
 

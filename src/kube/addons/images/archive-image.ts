@@ -1,4 +1,4 @@
-import type { ImageBlobTempFile } from './draft.ts'
+import type { ImageBlobTempFile } from './image-blob-temp-file.ts'
 import type { OciManifest } from './manifest.ts'
 
 /** An image in an archive, with its content verified. */

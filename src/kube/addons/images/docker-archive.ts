@@ -1,11 +1,11 @@
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { isTexts, type JsonRecord } from '../../../base/index.ts'
-import { readSmall, type ImageArchiveFiles } from './archive-files.ts'
+import { readSmall, type ImageArchiveFiles } from './image-archive-files.ts'
 import type { VerifiedTarballImage } from './archive-image.ts'
 import { compressionOf, decompressed, MAGIC_BYTES } from './compression.ts'
 import { hexOf, measure } from './digest.ts'
-import type { ImageBlobTempFile } from './draft.ts'
+import type { ImageBlobTempFile } from './image-blob-temp-file.ts'
 import { ImageError } from './image-error.ts'
 import { buildManifest, MEDIA_TYPES, parseJson, type OciDescriptor } from './manifest.ts'
 

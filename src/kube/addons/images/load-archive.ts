@@ -1,14 +1,14 @@
 import { createReadStream } from 'node:fs'
 import { contentsOf, type ImageArchiveContents } from './archive-contents.ts'
-import { ImageArchiveFiles } from './archive-files.ts'
+import { ImageArchiveFiles } from './image-archive-files.ts'
 import type { VerifiedTarballImage } from './archive-image.ts'
 import { archiveSize } from './archive-size.ts'
 import { readDockerArchive } from './docker-archive.ts'
 import { ImageError, noImageListed } from './image-error.ts'
 import { nameIn, repositoryOf, storedName, tagOf } from './names.ts'
 import { readOciLayout } from './oci-layout.ts'
-import type { StoredImageOrigin } from './records.ts'
-import type { ImageStore, NamedImageManifest } from './store.ts'
+import type { StoredImageOrigin } from './image-record-store.ts'
+import type { ImageStore, NamedImageManifest } from './image-store.ts'
 
 /** Options of {@link loadArchive}. */
 export interface LoadImageArchiveOptions {

@@ -1,7 +1,7 @@
 import { ImageError } from './image-error.ts'
 import { repositoryOf, storedName, tagOf } from './names.ts'
-import type { StoredImageRecord } from './records.ts'
-import type { ImageStore } from './store.ts'
+import type { StoredImageRecord } from './image-record-store.ts'
+import type { ImageStore } from './image-store.ts'
 
 /** A pushed image is stored without the address of the registry, because the port may change. */
 const OWN_ADDRESS = /^(?:localhost|127\.0\.0\.1):\d+\//

@@ -1,7 +1,7 @@
-import { readSmall, type ImageArchiveFiles } from './archive-files.ts'
+import { readSmall, type ImageArchiveFiles } from './image-archive-files.ts'
 import type { VerifiedTarballImage } from './archive-image.ts'
 import { algorithmOf, hexOf } from './digest.ts'
-import type { ImageBlobTempFile } from './draft.ts'
+import type { ImageBlobTempFile } from './image-blob-temp-file.ts'
 import { ImageError } from './image-error.ts'
 import {
   buildManifest,

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { temporaryPath } from './draft.ts'
+import { temporaryPath } from './image-blob-temp-file.ts'
 import { compilePause, pauseVersion } from './pause-program.ts'
-import type { ImageStore } from './store.ts'
+import type { ImageStore } from './image-store.ts'
 
 const REPOSITORY = 'keelson.internal/pause'
 /** A release brings the program as `dist/pause`, so that its hosts need no compiler. */

@@ -1,7 +1,7 @@
 import { Node } from '../../api/generated/core.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
 import { areAllSimulated } from '../../api/objects/simulated.ts'
-import { normal, type KubeEventDraft } from '../../client/events.ts'
+import { normal, type KubeEventDraft } from '../../client/event-recorder.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import type { ReconcilePlan } from '../../client/runner/controller.ts'
 

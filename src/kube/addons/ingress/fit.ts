@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../api/objects/resource.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import type { HaproxyConfigFiles } from '../haproxy/configuration.ts'
 import { SECRET_BYTES_MAX, sizeOfFiles } from '../haproxy/container.ts'
 

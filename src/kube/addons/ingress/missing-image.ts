@@ -1,5 +1,5 @@
 import { Pod } from '../../api/generated/core.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import type { GatewayConditionProblem } from '../gateway-api/conditions.ts'
 import { PROXY_NAMESPACE } from './names.ts'

@@ -116,6 +116,6 @@ export class LazyVolumeSizes {
 export async function thawLeftPods(clock: Clock, rootDir: string): Promise<void> {
   const journal = join(rootDir, 'plugins', LOCAL_DRIVER, FROZEN_FILE)
   if (!existsSync(journal)) return
-  const { PodCgroupFreezer } = await import('./freezer.ts')
+  const { PodCgroupFreezer } = await import('./pod-cgroup-freezer.ts')
   new PodCgroupFreezer(clock, journal).thaw()
 }

@@ -1,7 +1,7 @@
 // Checks of requests. Each throws the status that CSI prescribes.
 import { CsiError } from '../../csi-protocol/driver.ts'
 import type { CapacityRange, VolumeCapability } from '../../csi-protocol/generated/messages.ts'
-import { isId } from './folder-store.ts'
+import { isId } from './volume-folder-store.ts'
 
 const DEFAULT_BYTES = 2 ** 30
 const MOUNT_FLAGS = ['ro', 'nodev', 'noexec', 'nosuid', 'noatime', 'nodiratime', 'relatime']

@@ -2,7 +2,7 @@ import { CsiError } from '../../csi-protocol/driver.ts'
 import type * as csi from '../../csi-protocol/generated/messages.ts'
 import { checkParameters, pageOf, required } from './checks.ts'
 import { copyData } from './copying.ts'
-import { idOf } from './folder-store.ts'
+import { idOf } from './volume-folder-store.ts'
 import { isPooled } from './names.ts'
 import {
   exclusively,

@@ -11,7 +11,7 @@ import {
 } from '../../api/objects/reports/disk-space.ts'
 import { POOLED_PREFIX } from '../../api/objects/local-volumes.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
-import { EventRecorder, warning } from '../../client/events.ts'
+import { EventRecorder, warning } from '../../client/event-recorder.ts'
 import type { LocalVolumeDiskUsage } from '../../csi-protocol/driver.ts'
 import { usedBytes } from './copying.ts'
 import { mountsOf, podOf } from './mounts.ts'

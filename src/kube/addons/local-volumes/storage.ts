@@ -4,10 +4,10 @@ import { syncFolder, removeFolders } from '../../../os/index.ts'
 import { errorText, KeyedLock, type Clock, type Log } from '../../../base/index.ts'
 import type { VolumeVersion } from '../../api/objects/volume-version.ts'
 import { CsiError } from '../../csi-protocol/driver.ts'
-import { VolumeFolderStore } from './folder-store.ts'
-import { PodCgroupFreezer } from './freezer.ts'
+import { VolumeFolderStore } from './volume-folder-store.ts'
+import { PodCgroupFreezer } from './pod-cgroup-freezer.ts'
 import { FROZEN_FILE, type VolumePoolFlags } from './names.ts'
-import { BtrfsVolumePool } from './pool/pool.ts'
+import { BtrfsVolumePool } from './pool/btrfs-volume-pool.ts'
 
 /** A caller that times out calls again, while a long copy still holds the lock. */
 const WAITING_MAX = 64

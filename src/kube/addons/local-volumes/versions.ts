@@ -2,7 +2,7 @@
 import { LIVE, succeeding } from '../../api/objects/volume-version.ts'
 import type { VolumeEpochLineage, VolumeVersion } from '../../api/objects/volume-version.ts'
 import { isPooled } from './names.ts'
-import { pointsOf } from './pool/points.ts'
+import { pointsOf } from './pool/btrfs-volume-snapshots.ts'
 import { changedIn, takenIn } from './pool/subvolumes.ts'
 import { existingVolume, type LocalVolumeStorage, type LocalVolumeRecord } from './storage.ts'
 

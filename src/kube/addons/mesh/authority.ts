@@ -3,7 +3,7 @@ import { ConfigMap, Secret } from '../../api/generated/core.ts'
 import type { Resource } from '../../api/objects/resource.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,

@@ -3,7 +3,7 @@ import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf, oldestFirst, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

@@ -4,7 +4,7 @@ import { Namespace, Pod } from '../../api/generated/core.ts'
 import { hasMeshSidecar, MESH_MODE_LABEL } from '../../api/objects/mesh.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf, oldestFirst } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 
 /** A service account. All its pods share one certificate and one configuration. */

@@ -2,7 +2,7 @@ import { Namespace, Pod, ServiceAccount } from '../../api/generated/core.ts'
 import { MESH_MODE_LABEL } from '../../api/objects/mesh.ts'
 import { keysOf, oldestFirst } from '../../api/objects/resource.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import {
   conditionsOf,

@@ -3,7 +3,7 @@ import { Namespace, Pod, Service, type ServicePort } from '../../api/generated/c
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { MESH_MODE_LABEL } from '../../api/objects/mesh.ts'
 import { keyOf, keysOf } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import {

@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { errorText } from '../../../base/index.ts'
-import type { ImageStore } from '../images/store.ts'
-import { PullThroughCache, type PullThroughCacheOptions } from './cache.ts'
+import type { ImageStore } from '../images/image-store.ts'
+import { PullThroughCache, type PullThroughCacheOptions } from './pull-through-cache.ts'
 import { deleteBlob, deleteManifest, pushManifest } from './changes.ts'
 import { checkedDigest, sendJson, type RegistryHttpExchange } from './exchange.ts'
 import { listRepositories, listTags } from './listing.ts'
@@ -11,7 +11,7 @@ import { cancelUpload, continueUpload, finishUpload, showUpload, startUpload } f
 import { listReferrers } from './referrers.ts'
 import { RegistryError, toRegistryError } from './registry-error.ts'
 import { parseRoute, type ParsedRegistryRequestPath } from './route.ts'
-import { BlobUploads, type BlobUploadLimits } from './uploads.ts'
+import { BlobUploads, type BlobUploadLimits } from './blob-uploads.ts'
 
 /** Options of {@link registryHandler}. */
 export interface RegistryOptions extends PullThroughCacheOptions, BlobUploadLimits {

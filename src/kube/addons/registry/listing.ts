@@ -1,6 +1,6 @@
 import { isRepositoryPath } from '../../api/objects/image-reference.ts'
 import { repositoryOf, shortName, tagOf } from '../images/names.ts'
-import type { ImageStore } from '../images/store.ts'
+import type { ImageStore } from '../images/image-store.ts'
 import { sendJson, type RegistryHttpExchange } from './exchange.ts'
 import { RegistryError } from './registry-error.ts'
 import type { ParsedRegistryRequestPath } from './route.ts'

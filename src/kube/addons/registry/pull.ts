@@ -2,14 +2,14 @@ import { isImageTag, LOADED_ONLY, PULL_OBSTACLE } from '../../api/objects/image-
 import { isDigest } from '../images/digest.ts'
 import type { OciManifest } from '../images/manifest.ts'
 import { nameIn } from '../images/names.ts'
-import type { StoredImageRecord } from '../images/records.ts'
-import type { ImageStore } from '../images/store.ts'
-import type { PullThroughCache } from './cache.ts'
+import type { StoredImageRecord } from '../images/image-record-store.ts'
+import type { ImageStore } from '../images/image-store.ts'
+import type { PullThroughCache } from './pull-through-cache.ts'
 import { checkedDigest, type RegistryHttpExchange } from './exchange.ts'
 import { RegistryError } from './registry-error.ts'
 import type { ParsedRegistryRequestPath } from './route.ts'
 import { blobHeaders, openStored, sendBlob } from './send-blob.ts'
-import { UpstreamError } from './upstream.ts'
+import { UpstreamError } from './upstream-registry-client.ts'
 
 const OFFLINE = 'the cluster is offline, and this image is not loaded; run keelson image load FILE'
 

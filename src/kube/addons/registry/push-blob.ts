@@ -1,10 +1,10 @@
 import { ALGORITHMS, isDigest } from '../images/digest.ts'
-import type { ImageBlobTempFile } from '../images/draft.ts'
-import type { ImageStore } from '../images/store.ts'
+import type { ImageBlobTempFile } from '../images/image-blob-temp-file.ts'
+import type { ImageStore } from '../images/image-store.ts'
 import { bodyOf, checkedDigest, sendStatus, type RegistryHttpExchange } from './exchange.ts'
 import { RegistryError } from './registry-error.ts'
 import type { ParsedRegistryRequestPath } from './route.ts'
-import type { BlobUploads } from './uploads.ts'
+import type { BlobUploads } from './blob-uploads.ts'
 
 /** Where pushed blobs go. */
 export interface BlobPushTarget {

@@ -1,5 +1,5 @@
 import { MEDIA_TYPES } from '../images/manifest.ts'
-import type { ImageStore } from '../images/store.ts'
+import type { ImageStore } from '../images/image-store.ts'
 import { checkedDigest, sendJson, type RegistryHttpExchange } from './exchange.ts'
 import { RegistryError } from './registry-error.ts'
 import type { ParsedRegistryRequestPath } from './route.ts'

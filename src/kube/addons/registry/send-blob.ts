@@ -1,5 +1,5 @@
 import { pipeline } from 'node:stream/promises'
-import type { ImageBlobStore } from '../images/blobs.ts'
+import type { ImageBlobStore } from '../images/image-blob-store.ts'
 import type { RegistryHttpExchange } from './exchange.ts'
 import { RegistryError } from './registry-error.ts'
 

@@ -1,7 +1,7 @@
 import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
 import { isDeleting, keyOf, keysOf } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'

@@ -1,5 +1,5 @@
 import { timeText } from '../../api/times.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import type { PlanFor } from '../../client/runner/controller.ts'
 import type { VolumeSnapshot } from './resources.ts'
 

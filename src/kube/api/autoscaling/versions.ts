@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import { metricAsV1, metricAsV2, type HpaMetricSide } from './metrics.ts'
-import { MalformedObjectError } from '../errors.ts'
+import { MalformedObjectError } from '../malformed-object-error.ts'
 import { parseJson } from '../nesting.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { isObject, objectsOf, partOf, valueAt, withFields } from '../json.ts'

@@ -18,4 +18,8 @@ export {
   type ObjectHistoryScope,
 } from './past.ts'
 export * from './revision-search.ts'
-export { changeOf, ObjectVersionReader, type ObjectHistoryVersion } from './versions.ts'
+export {
+  changeOf,
+  ObjectVersionReader,
+  type ObjectHistoryVersion,
+} from './object-version-reader.ts'

@@ -1,6 +1,6 @@
 import { errorText, varintBytes, writeVarint } from '../../../base/index.ts'
 import { WireReader, type JsonObject, type JsonValue } from '../../../proto/index.ts'
-import { MalformedObjectError } from '../errors.ts'
+import { MalformedObjectError } from '../malformed-object-error.ts'
 import type { ApiTypeSchema } from '../schema.ts'
 import type { MutableJsonObject as DraftObject } from './wire-forms.ts'
 import { readFields } from './wire-readers.ts'

@@ -1,9 +1,9 @@
 import { assert } from '../../../base/index.ts'
 import type { JsonValue } from '../../../proto/index.ts'
-import { MalformedObjectError } from '../errors.ts'
+import { MalformedObjectError } from '../malformed-object-error.ts'
 import { jsonForms } from '../scalars.ts'
 import type { ScalarTypeName } from '../schema.ts'
-import type { BackwardProtobufWriter } from './back-writer.ts'
+import type { BackwardProtobufWriter } from './backward-protobuf-writer.ts'
 import { Sign, type JsonTokens } from '../json-tokens.ts'
 import { wireForms, writeInstant } from './wire-forms.ts'
 

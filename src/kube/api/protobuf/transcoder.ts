@@ -1,14 +1,14 @@
-import { MalformedObjectError } from '../errors.ts'
+import { MalformedObjectError } from '../malformed-object-error.ts'
 import type { ScalarTypeName, ApiTypeSchema } from '../schema.ts'
 import { typeSchema } from '../types.ts'
-import { BackwardProtobufWriter } from './back-writer.ts'
+import { BackwardProtobufWriter } from './backward-protobuf-writer.ts'
 import { ABSENT, JsonTokens, ROOT, Sign } from '../json-tokens.ts'
 import {
   planOf,
   type ProtobufFieldStep,
   type ProtobufMessageLayout,
   type ProtobufEncodingStep,
-} from './message-plan.ts'
+} from './protobuf-message-layout.ts'
 import { writeParsed, writeString } from './scalar-tokens.ts'
 
 const SCHEMA = 'apiextensions.v1.JSONSchemaProps'

@@ -1,6 +1,6 @@
 import { parseTime, withGoEscapes } from '../../../base/index.ts'
 import type { JsonValue, WireReader } from '../../../proto/index.ts'
-import type { BackwardProtobufWriter } from './back-writer.ts'
+import type { BackwardProtobufWriter } from './backward-protobuf-writer.ts'
 import type { ScalarTypeName } from '../schema.ts'
 import { formatTime } from '../times.ts'
 import { textOf } from '../json.ts'

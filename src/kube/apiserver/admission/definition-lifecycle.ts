@@ -1,6 +1,6 @@
 import { ApiError, pathNotFound } from '../api-error.ts'
 import type { CustomKind } from '../crd/custom-kinds.ts'
-import { DEFINITIONS } from '../kind-table.ts'
+import { DEFINITIONS } from '../served-kind-table.ts'
 import type { AdmissionPlugin } from './plugin.ts'
 
 /**

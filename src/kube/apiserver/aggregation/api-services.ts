@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textIn } from '../../api/json.ts'
-import type { WatchCacheContents } from '../storage/object-cache.ts'
+import type { WatchCacheContents } from '../storage/watch-cache-contents.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import type { ServicePortReference } from './service-endpoints.ts'
 

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textIn } from '../../api/json.ts'
-import type { ExtensionApiClient } from './remote-servers.ts'
+import type { ExtensionApiClient } from './extension-api-client.ts'
 import type { AggregatedGroupVersion } from './api-services.ts'
 
 /** An extension API server's description of one group version. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject } from '../../../proto/index.ts'
 import { partOf } from '../../api/json.ts'
-import type { ExtensionApiClient } from './remote-servers.ts'
+import type { ExtensionApiClient } from './extension-api-client.ts'
 import type { AggregatedGroupVersion } from './api-services.ts'
 
 /** The part of an OpenAPI v2 document that describes one group version. */

@@ -2,7 +2,7 @@ import type { Random } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { objectsOf, partOf, textIn, textsOf } from '../../api/json.ts'
 import type { BackendHostPort } from '../connect/dialer.ts'
-import type { WatchCacheContents } from '../storage/object-cache.ts'
+import type { WatchCacheContents } from '../storage/watch-cache-contents.ts'
 
 /** A port of a service. */
 export interface ServicePortReference {

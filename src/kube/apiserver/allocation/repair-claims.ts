@@ -10,7 +10,7 @@ import {
   type Resource,
 } from '../../api/objects/resource.ts'
 import { narrowed } from '../../client/cache/informers.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { create, patch, remove } from '../../client/runner/writes.ts'
 import {

@@ -14,7 +14,7 @@ import {
 } from '../../../base/net/addresses.ts'
 import { objectsOf, partOf, textOf } from '../../api/json.ts'
 import type { ApiKind } from '../../api/kinds.ts'
-import { ServiceIpPortReserver, type ServiceAllocationContext } from './claimant.ts'
+import { ServiceIpPortReserver, type ServiceAllocationContext } from './service-ip-port-reserver.ts'
 import { addressClaim, addressesOf, claimsOf, nodePortsOf, portClaim } from './claims.ts'
 import { numbersOf } from './pool.ts'
 import { isWithin, serviceNetwork, type ServiceCidrRange } from './service-ranges.ts'

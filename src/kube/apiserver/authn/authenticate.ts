@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import { ApiError } from '../api-error.ts'
 import type { ApiRequest, RequestHeaders } from '../http/message.ts'
-import type { TokenAuthenticator } from './tokens.ts'
+import type { TokenAuthenticator } from './service-account-token-issuer.ts'
 import { ANONYMOUS, OWNER, type ApiUser } from './user.ts'
 
 /**

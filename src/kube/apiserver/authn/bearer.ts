@@ -3,7 +3,7 @@ import {
   type ServiceAccountTokenIssuer,
   type TokenRefusal,
   type AuthenticatedTokenUser,
-} from './tokens.ts'
+} from './service-account-token-issuer.ts'
 import type { ApiUser } from './user.ts'
 
 /** Verifies a bearer token for one of `audiences`. */

@@ -8,8 +8,8 @@ import { ApiError } from '../api-error.ts'
 import type { ApiUser } from '../authn/user.ts'
 import { resourceAction, type Authorizer, type AuthzResourceAction } from './action.ts'
 import { forbiddenResource } from './authorize.ts'
-import { rolePath } from './policy-index.ts'
-import type { RbacPolicyCache } from './policy.ts'
+import { rolePath } from './rbac-policy-index.ts'
+import type { RbacPolicyCache } from './rbac-policy-cache.ts'
 import { heldRules, notFoundText } from './rbac.ts'
 
 /** The lists of a rule multiply, so a small role could otherwise hold the thread for minutes. */

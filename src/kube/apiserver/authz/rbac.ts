@@ -8,8 +8,8 @@ import {
 } from '../../api/rbac/rules.ts'
 import type { ApiUser } from '../authn/user.ts'
 import type { AuthzAction, Authorizer } from './action.ts'
-import type { RbacGrant, RbacSubjectGrants, RbacPolicyIndex } from './policy-index.ts'
-import type { RbacPolicyCache } from './policy.ts'
+import type { RbacGrant, RbacSubjectGrants, RbacPolicyIndex } from './rbac-policy-index.ts'
+import type { RbacPolicyCache } from './rbac-policy-cache.ts'
 import type { RoleIndex } from './role-index.ts'
 
 /** A subject's roles are tried one by one up to this number, which is faster than a lookup. */

@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import { errorText } from '../../../base/index.ts'
 import { switchIn } from '../../api/objects/stream-options.ts'
-import { ExecStatusGuard } from '../../client/streams/status-guard.ts'
+import { ExecStatusGuard } from '../../client/streams/exec-status-guard.ts'
 import { ApiError } from '../api-error.ts'
 import { resourceAction } from '../authz/action.ts'
 import { permit } from '../authz/authorize.ts'

@@ -3,7 +3,7 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { HeaderMap } from '../../client/transport.ts'
 import { openRequest, type DialableBackend } from './dialer.ts'
-import type { RequestDeadline } from '../flow/deadline.ts'
+import type { RequestDeadline } from '../flow/request-deadline.ts'
 import type { ApiRequest, ApiResponse, RequestBody } from '../http/message.ts'
 import { streamOf } from '../http/respond.ts'
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
-import { MalformedObjectError } from '../../api/errors.ts'
+import { MalformedObjectError } from '../../api/malformed-object-error.ts'
 import type { ApiTypeSchema } from '../../api/schema.ts'
 import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { hasDefaults, withDefaults } from '../../api/defaults.ts'

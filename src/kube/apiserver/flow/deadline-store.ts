@@ -1,5 +1,5 @@
-import type { ObjectReadWriter } from '../storage/object-store.ts'
-import type { RequestDeadline } from './deadline.ts'
+import type { ObjectReadWriter } from '../storage/etcd-object-store.ts'
+import type { RequestDeadline } from './request-deadline.ts'
 
 /**
  * A store that starts no write below `home` once the request has ended. Other paths stay writable,

@@ -6,17 +6,17 @@ import type { AuthzAction } from '../authz/action.ts'
 import { isPrivileged } from '../authz/authorize.ts'
 import { componentOf } from '../authz/component-refusals.ts'
 import type { RequestInfo } from '../http/request-info.ts'
-import { BackgroundRequestGate } from './background.ts'
+import { BackgroundRequestGate } from './background-request-gate.ts'
 import {
   classify,
   distinguisherOf,
   type FlowConfiguration,
   type ResolvedFlowSchema,
 } from './classify.ts'
-import type { RequestDeadline } from './deadline.ts'
+import type { RequestDeadline } from './request-deadline.ts'
 import { PriorityLevels, type PriorityLevelState } from './levels.ts'
-import { RequestPacer } from './pacer.ts'
-import { FairSeatQueue, type FlowControlSeatRequest, type FlowLimits } from './seats.ts'
+import { RequestPacer } from './request-pacer.ts'
+import { FairSeatQueue, type FlowControlSeatRequest, type FlowLimits } from './fair-seat-queue.ts'
 
 /**
  * One thread serves all requests, so more seats would add no throughput. They would only put more

@@ -1,5 +1,5 @@
 import type { PriorityLevelConfigurationSpec } from '../../api/generated/flowcontrol.ts'
-import { FairSeatQueue, type FlowControlSeatRequest, type FlowLimits } from './seats.ts'
+import { FairSeatQueue, type FlowControlSeatRequest, type FlowLimits } from './fair-seat-queue.ts'
 
 /** The seats of one priority level, and its terms. */
 export class PriorityLevelState {

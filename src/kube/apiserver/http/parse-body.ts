@@ -1,7 +1,7 @@
 import { readYamlDocument, YamlError } from '../../../base/yaml/index.ts'
 import type { JsonValue } from '../../../proto/index.ts'
 import { pathText } from '../../api/canonical.ts'
-import { MalformedObjectError } from '../../api/errors.ts'
+import { MalformedObjectError } from '../../api/malformed-object-error.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { duplicateKeys } from './duplicate-keys.ts'
 import { fromBigints } from '../../api/numbers/exact-json.ts'

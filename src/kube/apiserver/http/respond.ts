@@ -1,6 +1,6 @@
 import { unlessThrown } from '../../../base/index.ts'
 import type { ApiError } from '../api-error.ts'
-import type { RequestDeadline } from '../flow/deadline.ts'
+import type { RequestDeadline } from '../flow/request-deadline.ts'
 import type {
   ApiRequest,
   ApiResponse,

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
-import { BackwardProtobufWriter } from '../../api/protobuf/back-writer.ts'
+import { BackwardProtobufWriter } from '../../api/protobuf/backward-protobuf-writer.ts'
 import { isObject, textOf } from '../../api/json.ts'
 import { exactText } from '../../api/numbers/exact-json.ts'
 

@@ -4,9 +4,9 @@ import type { StatsSummary } from '../../api/objects/reports/stats-summary.ts'
 import { openRequest } from '../connect/dialer.ts'
 import { agentOf } from '../connect/nodes.ts'
 import type { ApiVerbContext } from '../context.ts'
-import { HttpBodyReader } from '../http/body-reader.ts'
+import { HttpBodyReader } from '../http/http-body-reader.ts'
 import { readSummary } from './measured-usage.ts'
-import type { ScrapeNode } from './scrapes.ts'
+import type { ScrapeNode } from './node-scraper.ts'
 
 const PATH = '/stats/summary?only_cpu_and_memory=true'
 

@@ -5,12 +5,12 @@ import { controllerOf } from '../../api/objects/owners.ts'
 import type { KubeObject } from '../../api/objects/resource.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
 import type { ApiVerbContext } from '../context.ts'
-import { RequestDeadline } from '../flow/deadline.ts'
-import type { RequestWarningsAndAudit } from '../request-notes.ts'
+import { RequestDeadline } from '../flow/request-deadline.ts'
+import type { RequestWarningsAndAudit } from '../request-warnings-and-audit.ts'
 import type { ObjectSelection } from '../storage/selection.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 import type { MeasuredUsage, MeasuredNodeUsage, MeasuredPodUsage } from './measured-usage.ts'
-import { SILENT, type NodeScraper } from './scrapes.ts'
+import { SILENT, type NodeScraper } from './node-scraper.ts'
 import {
   isServing,
   simulatedNode,

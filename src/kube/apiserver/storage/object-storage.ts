@@ -1,8 +1,8 @@
 import type { Clock, Log } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { EncryptionAtRest, type EncryptionRule } from './encryption/encryption.ts'
-import { EventTtlLeases } from './event-lease.ts'
-import { EtcdObjectStore, type ObjectReadWriter } from './object-store.ts'
+import { EventTtlLeases } from './event-ttl-leases.ts'
+import { EtcdObjectStore, type ObjectReadWriter } from './etcd-object-store.ts'
 import { WatchCache } from './watch-cache.ts'
 
 /** One etcd cluster that holds objects: its client, its writer and its watch cache. */

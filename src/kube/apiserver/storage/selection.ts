@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../../proto/index.ts'
-import type { ObjectChangeEvent } from './event-log.ts'
+import type { ObjectChangeEvent } from './watch-event-log.ts'
 import type { IndexedCacheObject } from './indexed.ts'
 import { selects, type SelectorRequirement } from '../../api/selector.ts'
 import { StoredObject } from './stored-object.ts'

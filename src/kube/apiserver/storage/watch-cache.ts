@@ -1,4 +1,4 @@
-import { errorText, sleep, TimeSliceScheduler, type Clock, type Log } from '../../../base/index.ts'
+import { errorText, sleep, TimeSlicer, type Clock, type Log } from '../../../base/index.ts'
 import {
   ClientError,
   CompactedError,
@@ -10,11 +10,11 @@ import {
   type Watch,
 } from '../../../client/index.ts'
 import { DecryptionError, type EncryptionAtRest } from './encryption/encryption.ts'
-import { UndecryptableObjects } from './encryption/undecryptable.ts'
-import { WatchCacheContents } from './object-cache.ts'
+import { UndecryptableObjects } from './encryption/undecryptable-objects.ts'
+import { WatchCacheContents } from './watch-cache-contents.ts'
 import type { IndexedCacheObject } from './indexed.ts'
-import { WatchCacheIndex } from './object-index.ts'
-import { CoalescedCall } from './shared-call.ts'
+import { WatchCacheIndex } from './watch-cache-index.ts'
+import { CoalescedCall } from './coalesced-call.ts'
 import { MARK, progressOf } from './store-progress.ts'
 import { indexedObject } from './stored-value.ts'
 
@@ -42,7 +42,7 @@ const REVISIONS_PER_TURN = 500
  */
 export class WatchCache extends WatchCacheContents {
   readonly #options: WatchCacheOptions
-  readonly #turns: TimeSliceScheduler
+  readonly #turns: TimeSlicer
   readonly #storeRevision: CoalescedCall<number>
   readonly #closing = new AbortController()
   #undecryptable = new UndecryptableObjects()
@@ -57,7 +57,7 @@ export class WatchCache extends WatchCacheContents {
   constructor(options: WatchCacheOptions) {
     super()
     this.#options = options
-    this.#turns = new TimeSliceScheduler(options.clock)
+    this.#turns = new TimeSlicer(options.clock)
     this.#storeRevision = new CoalescedCall(options.clock, () => this.#askStore())
   }
 

@@ -14,7 +14,7 @@ import type {
   RequestHeaders,
   StreamedResponseBody,
 } from '../http/message.ts'
-import { ClientGoneController } from './client-gone.ts'
+import { ClientGoneController } from './client-gone-controller.ts'
 import { sendStream, sendWhole, sinkOf, type StartResponse } from './send.ts'
 
 const LINE_END = Buffer.from('\r\n')

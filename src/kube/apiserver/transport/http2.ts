@@ -3,7 +3,7 @@ import { PlainConnection, type PlainStream } from '../../../rpc/http2/index.ts'
 import { RpcBufferBudget, serverHeldBytesMax } from '../../../rpc/index.ts'
 import type { HeaderMap } from '../../client/transport.ts'
 import type { ApiRequest, ApiCallerConnectionInfo, ApiRequestHandler } from '../http/message.ts'
-import { ClientGoneController } from './client-gone.ts'
+import { ClientGoneController } from './client-gone-controller.ts'
 import { peerOf } from './peer.ts'
 import { sendStream, sendWhole, type StartResponse } from './send.ts'
 

@@ -1,7 +1,10 @@
 import { ruleFor, type ApiFieldName } from './fields.ts'
 import type { JsonObject, JsonValue } from '../../../proto/index.ts'
 import { enumValues } from '../../api/enums.ts'
-import { SchemaFieldTraversal, type SchemaFieldTraversalStep } from '../../api/field-plan.ts'
+import {
+  SchemaFieldTraversal,
+  type SchemaFieldTraversalStep,
+} from '../../api/schema-field-traversal.ts'
 import { isObject, textOf } from '../../api/json.ts'
 import type { ApiTypeSchema } from '../../api/schema.ts'
 import {

@@ -1,7 +1,7 @@
 import { errorText } from '../../../base/index.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject, type ObjectCanonicalizeOptions } from '../../api/canonical.ts'
-import { MalformedObjectError } from '../../api/errors.ts'
+import { MalformedObjectError } from '../../api/malformed-object-error.ts'
 import { parseJson } from '../../api/nesting.ts'
 import { decodeObject, openEnvelope } from '../../api/protobuf/protobuf.ts'
 import type { ApiTypeSchema } from '../../api/schema.ts'

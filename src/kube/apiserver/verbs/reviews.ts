@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../proto/index.ts'
 import { reviewAccess, reviewRules, type AccessReviewRequester } from '../authz/access-reviews.ts'
 import type { BearerTokenVerifier } from '../authn/bearer.ts'
-import { ISSUER } from '../authn/tokens.ts'
+import { ISSUER } from '../authn/service-account-token-issuer.ts'
 import { userInfo } from '../authn/user.ts'
 import { partOf, textIn, textsOf } from '../../api/json.ts'
 

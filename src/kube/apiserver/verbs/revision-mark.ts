@@ -9,7 +9,7 @@ import {
 import { ApiError, pathNotFound } from '../api-error.ts'
 import type { ApiVerbContext } from '../context.ts'
 import type { VerbHttpResponse } from '../http/response.ts'
-import { LEASES } from '../storage/fence.ts'
+import { LEASES } from '../storage/leader-write-fences.ts'
 import { listObjects, readVersion, waitFor } from './list-objects.ts'
 
 const REVISION_AT = method('keelson.past.Past', 'RevisionAt')

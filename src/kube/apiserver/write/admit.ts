@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 import { canonicalObject } from '../../api/canonical.ts'
 import { convertObject } from '../../api/convert.ts'
 import { nameOf, withMetadata } from '../../api/metadata.ts'
-import { CachedAdmissionObjectReader } from '../admission/cache-lookup.ts'
+import { CachedAdmissionObjectReader } from '../admission/cached-admission-object-reader.ts'
 import { runMutating, runValidating } from '../admission/chain.ts'
 import type {
   AdmissionAttributes,

@@ -6,7 +6,7 @@ import { metadataOf, nameOf } from '../../api/metadata.ts'
 import { timeText } from '../../api/times.ts'
 import { MASTERS } from '../authn/user.ts'
 import { rulesOf } from '../kind-rules/index.ts'
-import { RequestWarningsAndAudit } from '../request-notes.ts'
+import { RequestWarningsAndAudit } from '../request-warnings-and-audit.ts'
 import type { ApiWriteTarget } from './target.ts'
 
 const SERVER = { name: 'system:apiserver', groups: [MASTERS] }

@@ -10,9 +10,9 @@ import type {
 import type { UniqueValueAllocator } from '../allocation/allocator.ts'
 import type { ApiErrorCause } from '../api-error.ts'
 import type { ApiUser } from '../authn/user.ts'
-import type { ConvertStoredObjects } from '../crd/converting-store.ts'
+import type { ConvertStoredObjects } from '../crd/crd-converting-object-store.ts'
 import type { FieldManager } from '../merge/apply/apply.ts'
-import type { RequestWarningsAndAudit } from '../request-notes.ts'
+import type { RequestWarningsAndAudit } from '../request-warnings-and-audit.ts'
 import type { ApiStorageBackend } from '../storage/object-storage.ts'
 import type { StoredObject } from '../storage/stored-object.ts'
 

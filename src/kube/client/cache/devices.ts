@@ -2,7 +2,7 @@
 import * as api from '../../api/generated/resource.ts'
 import { deviceKey } from '../../api/objects/devices.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
-import type { InformerIndex } from './cache.ts'
+import type { InformerIndex } from './informer-cache.ts'
 
 export const DEVICE_CLASSES: Resource<api.DeviceClass> = optional(api.DeviceClass)
 export const TAINT_RULES: Resource<api.DeviceTaintRule> = optional(api.DeviceTaintRule)

@@ -4,7 +4,7 @@ import { controllerOf } from '../../api/objects/owners.ts'
 import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { hasLabels, type ObjectLabels } from '../../api/objects/selectors.ts'
 import { claimNamesOf } from '../../api/objects/volumes.ts'
-import type { InformerIndex } from './cache.ts'
+import type { InformerIndex } from './informer-cache.ts'
 import type { InformerCacheReader } from './view.ts'
 
 /** Pods by `spec.nodeName`. Unscheduled pods have the empty term. */

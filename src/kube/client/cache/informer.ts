@@ -3,7 +3,7 @@ import { backoffMs, errorText, sleep, type BackoffDelays } from '../../../base/i
 import { keyOf, type KubeObject, type Resource } from '../../api/objects/resource.ts'
 import { hasStatus, type KubeListSelection } from '../kube-client.ts'
 import type { KubeClientDeps } from '../deps.ts'
-import { InformerCache } from './cache.ts'
+import { InformerCache } from './informer-cache.ts'
 
 /** Receives a change: `before` is undefined for a new object, `now` for a deleted one. */
 export type InformerChangeHandler<Type> = (now: Type | undefined, before: Type | undefined) => void

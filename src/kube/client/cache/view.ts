@@ -4,7 +4,7 @@ import {
   type ObjectName,
   type Resource,
 } from '../../api/objects/resource.ts'
-import type { InformerCache, InformerIndex } from './cache.ts'
+import type { InformerCache, InformerIndex } from './informer-cache.ts'
 
 /** Reads cached objects. They may lag behind the API server, and must not be changed. */
 export interface InformerCacheReader {

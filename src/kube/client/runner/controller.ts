@@ -12,7 +12,7 @@ import { hasSameLabels, selectorMatches } from '../../api/objects/selectors.ts'
 import { byController, controllerTerm } from '../cache/indexes.ts'
 import type { KubeComponentDeps } from '../cache/informers.ts'
 import type { InformerCacheReader } from '../cache/view.ts'
-import type { KubeEventDraft } from '../events.ts'
+import type { KubeEventDraft } from '../event-recorder.ts'
 import type { Write } from './writes.ts'
 
 /**

@@ -1,5 +1,5 @@
 import type { Draft, KubeObject, Resource } from '../../api/objects/resource.ts'
-import type { KubeEventDraft } from '../events.ts'
+import type { KubeEventDraft } from '../event-recorder.ts'
 import type { KubeDeleteOptions, KubeClient, PatchOptions } from '../kube-client.ts'
 
 /** What any write may carry besides its request. */

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
 import type { Log } from '../../../base/index.ts'
-import { WAITING_CONNECTIONS_MAX, type ApiListener } from '../listener.ts'
+import { WAITING_CONNECTIONS_MAX, type ApiListener } from '../api-listener.ts'
 import { RpcChildProcess, realClock } from '../../../os/index.ts'
 import { MAIN, SERVER_ENV } from '../../../os/program/program-path.ts'
 import { heapFlags, memoryLimitBytes } from '../../../os/supervisor/heap-limit.ts'

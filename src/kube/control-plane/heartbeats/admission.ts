@@ -5,7 +5,7 @@ import { partOf } from '../../api/json.ts'
 import { NODE_FAILOVER_AT, nodeFailoverOf } from '../../api/objects/settings/node-failover.ts'
 import { isWriteOf, type AdmissionPlugin } from '../../apiserver/admission/plugin.ts'
 import type { ApiStorageBackend } from '../../apiserver/index.ts'
-import { LEASES } from '../../apiserver/storage/fence.ts'
+import { LEASES } from '../../apiserver/storage/leader-write-fences.ts'
 import {
   extended,
   EXTENSION_S,

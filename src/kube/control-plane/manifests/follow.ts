@@ -11,7 +11,7 @@ import {
   type ManifestFolder,
 } from './folder.ts'
 import { inventoryName } from './inventory.ts'
-import { ManifestFolderSync } from './sync.ts'
+import { ManifestFolderSync } from './manifest-folder-sync.ts'
 
 /** The user that applies the manifests. It is in `system:masters`. */
 export const MANIFESTS_USER = 'keelson-manifests'

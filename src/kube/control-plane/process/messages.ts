@@ -1,4 +1,4 @@
-import type { ApiListenerUrls } from '../listener.ts'
+import type { ApiListenerUrls } from '../api-listener.ts'
 import type { GivenSettingTexts } from '../../../base/settings/setting.ts'
 
 /** The internal `keelson` command that a member starts its control plane with. */

@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import { aborted, sleep, type Log } from '../../../base/index.ts'
 import { connect } from '../../../client/index.ts'
 import { fencedHolder, reportGone } from '../departures.ts'
-import { ApiListener } from '../listener.ts'
+import { ApiListener } from '../api-listener.ts'
 import { realClock } from '../../../os/index.ts'
 import { serveSocketPair } from '../../../rpc/http2/index.ts'
 import { localChannel, type RpcServiceTable } from '../../../rpc/index.ts'
@@ -12,11 +12,7 @@ import { checkRangesAndFiles } from './check-settings.ts'
 import { CONTROL_PLANE_COMMAND, type ControlPlaneSetup } from './messages.ts'
 import { CONTROL_PLANE_SETTINGS, type ControlPlaneSettings } from '../../settings/control-plane.ts'
 import { changed, type GivenSettingTexts } from '../../../base/settings/setting.ts'
-import {
-  close,
-  type SupervisedComponent,
-  type LiveSettingValue,
-} from '../../../os/supervisor/index.ts'
+import { close, type SupervisedComponent, type LiveValue } from '../../../os/supervisor/index.ts'
 import { superviseChild } from '../child/member-child.ts'
 import type { CheckedMemberSettings } from '../../../store/process/check-settings.ts'
 import { watchPeers, type SilentPeerMonitorHost } from './silent-peers.ts'
@@ -46,7 +42,7 @@ export interface ControlPlaneHostMember extends Pick<
  * With manifests to apply, it starts at once. New settings restart it, while connections wait.
  */
 export function ownControlPlane(
-  settings: Pick<LiveSettingValue<HostSettings>, 'value' | 'follow'>,
+  settings: Pick<LiveValue<HostSettings>, 'value' | 'follow'>,
   member: ControlPlaneHostMember,
   log: Log,
 ): SupervisedComponent<{ close(): Promise<void> }> {
@@ -54,7 +50,7 @@ export function ownControlPlane(
 }
 
 async function serve(
-  settings: Pick<LiveSettingValue<HostSettings>, 'value' | 'follow'>,
+  settings: Pick<LiveValue<HostSettings>, 'value' | 'follow'>,
   {
     id,
     keysDir,

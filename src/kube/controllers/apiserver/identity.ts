@@ -6,7 +6,7 @@ import { microTimeText } from '../../api/times.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import { collectionPath } from '../../client/kube-client.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
-import { KubeLeaseRenewer } from '../../client/renewer.ts'
+import { KubeLeaseRenewer } from '../../client/kube-lease-renewer.ts'
 
 /** The label of the API servers' Leases. */
 export const IDENTITY = 'apiserver.kubernetes.io/identity'

@@ -7,7 +7,7 @@ import type { Pod } from '../../api/generated/core.ts'
 import { withCondition } from '../../api/objects/conditions.ts'
 import { nanoOf, NANO } from '../../api/quantity.ts'
 import { timeText } from '../../api/times.ts'
-import { normal, warning, type KubeEventDraft } from '../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { limit, remember, stabilize, type HpaHistory } from './behavior.ts'
 import {
   finding,

@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import type { MetricSpec, MetricStatus } from '../../api/generated/autoscaling.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { finding, sourceOf, type HpaConditionDraft, type HpaMetricReading } from './model.ts'
 import { propose, type HpaReplicaProposal, type HpaProposalInputs } from './proposal.ts'
 

@@ -5,7 +5,7 @@ import { entryOf } from '../../api/json.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { parseLabelSelector, selects, type SelectorRequirement } from '../../api/selector.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 
 /** The selector of each autoscaler's target as it was last read, by the autoscaler's key. */
 export type HpaTargetSelectors = Map<string, string>

@@ -4,7 +4,7 @@ import { controllerOf } from '../../api/objects/owners.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { timeText } from '../../api/times.ts'
-import { normal, warning } from '../../client/events.ts'
+import { normal, warning } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

@@ -2,7 +2,7 @@ import type { Job, JobCondition, JobStatus } from '../../api/generated/batch.ts'
 import { isTrue, withCondition } from '../../api/objects/conditions.ts'
 import { isDeleting } from '../../api/objects/resource.ts'
 import { timeText } from '../../api/times.ts'
-import { normal, warning, type KubeEventDraft } from '../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import type { JobOutcomeCondition } from './job-verdict.ts'
 
 /** The conditions and times of a Job's status, and the Event that announces their change. */

@@ -10,7 +10,7 @@ import {
   withVerdict,
 } from '../../api/objects/credentials/signing-requests.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { update } from '../../client/runner/writes.ts'
 import { API_SERVER_HOSTS, canonical, mayBeApiServer } from './api-server-hosts.ts'

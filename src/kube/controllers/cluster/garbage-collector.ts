@@ -4,7 +4,7 @@ import type { Controller, ReconcilePlan } from '../../client/runner/controller.t
 import { patch, remove, task, type Write } from '../../client/runner/writes.ts'
 import { hasFinalizer, removeFinalizer } from '../../client/runner/finalizers.ts'
 import type { OwnerGraph, GarbageCollectorVertex } from './owner-graph.ts'
-import { GarbageCollectorView } from './ownership.ts'
+import { GarbageCollectorView } from './garbage-collector-view.ts'
 
 const FOREGROUND = 'foregroundDeletion'
 const ORPHAN = 'orphan'

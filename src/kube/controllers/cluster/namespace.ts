@@ -6,7 +6,7 @@ import type { KubeComponentDeps } from '../../client/cache/informers.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { task } from '../../client/runner/writes.ts'
 import { emptyNamespace, isOursToEmpty, isPods } from './empty-namespace.ts'
-import { ClusterObjectInventory } from './inventory.ts'
+import { ClusterObjectInventory } from './cluster-object-inventory.ts'
 import { deletionConditions } from './namespace-conditions.ts'
 
 /** No event reports the end of an object that the inventory does not follow, such as an Event. */

@@ -1,7 +1,7 @@
 import { Secret, ServiceAccount } from '../../api/generated/core.ts'
 import { keyOf, keysOf, type ObjectName } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import { narrowed } from '../../client/cache/informers.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { remove, update } from '../../client/runner/writes.ts'

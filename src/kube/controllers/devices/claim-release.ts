@@ -4,7 +4,7 @@ import { CLAIM_FINALIZER, EXTENDED_CLAIM, POD_CLAIM_NAME } from '../../api/objec
 import { controllerOf } from '../../api/objects/owners.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting, keysOf } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import { RESOURCE_CLAIMS } from '../../client/cache/devices.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import type { KubeClient } from '../../client/kube-client.ts'

@@ -10,7 +10,7 @@ import {
   TAINT_RULES,
 } from '../../client/cache/devices.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { normal } from '../../client/events.ts'
+import { normal } from '../../client/event-recorder.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { remove, update } from '../../client/runner/writes.ts'
 import { withDisruptionTarget } from '../nodes/disruption-mark.ts'

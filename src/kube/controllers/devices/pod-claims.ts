@@ -9,10 +9,10 @@ import {
 import { controllerReference } from '../../api/objects/owners.ts'
 import { isActive } from '../../api/objects/pods.ts'
 import { keyOf, keysOf, type KubeObject } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import { CLAIM_TEMPLATES, RESOURCE_CLAIMS } from '../../client/cache/devices.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

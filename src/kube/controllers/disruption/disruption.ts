@@ -6,7 +6,7 @@ import { isDeleting, keyOf, keysOf, type KubeObject } from '../../api/objects/re
 import { isSame } from '../../api/objects/same.ts'
 import { hasSameLabels, selectorMatches } from '../../api/objects/selectors.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { normal, warning, type KubeEventDraft } from '../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

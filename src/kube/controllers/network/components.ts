@@ -11,7 +11,7 @@ import { componentHostOf, PROXY_METRICS_PORT } from '../../api/objects/component
 import { keysOf } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import { podsOf } from './selection.ts'
 

@@ -5,7 +5,7 @@ import { isReady } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { PODS_BY_NODE } from '../../client/cache/indexes.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'
 import { addressOf, familiesOf, inheritedLabels, portsOf, triggerTime } from './backend.ts'
 import {

@@ -3,7 +3,7 @@ import { isReady } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf, type ObjectName } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { hasSameLabels } from '../../api/objects/selectors.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

@@ -3,7 +3,7 @@ import { Endpoints, Service, type EndpointSubset } from '../../api/generated/cor
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import type { ObjectName } from '../../api/objects/resource.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

@@ -3,7 +3,7 @@ import { isReady, isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { isSame } from '../../api/objects/same.ts'
 import { hasLabels, hasSameLabels } from '../../api/objects/selectors.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import { labelTerms, servicesSelecting } from '../../client/cache/indexes.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 

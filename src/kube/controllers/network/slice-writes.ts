@@ -2,7 +2,7 @@ import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { controllerOf, controllerReference } from '../../api/objects/owners.ts'
 import { isDeleting, keyOf, type KubeObject, type ObjectName } from '../../api/objects/resource.ts'
 import { hasSameLabels, isSameLabels, type ObjectLabels } from '../../api/objects/selectors.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import { watch, type ControllerWatch } from '../../client/runner/controller.ts'
 import {

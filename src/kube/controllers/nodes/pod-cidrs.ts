@@ -8,7 +8,7 @@ import {
 } from '../../../base/net/addresses.ts'
 import { Node } from '../../api/generated/core.ts'
 import { oldestFirst } from '../../api/objects/resource.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,

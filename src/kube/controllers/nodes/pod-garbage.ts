@@ -1,7 +1,7 @@
 import { Node, Pod } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
 import { isDeleting, keysOf, oldestFirst } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import { PODS_BY_NODE } from '../../client/cache/indexes.ts'
 import { isFenced } from '../../client/node-liveness.ts'
 import { defineController, watch, type Controller } from '../../client/runner/controller.ts'

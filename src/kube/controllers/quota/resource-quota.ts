@@ -14,7 +14,11 @@ import { namesLimiting, usageIn } from '../../api/quota/usage.ts'
 import { hasStatus, type KubeClient } from '../../client/kube-client.ts'
 import { defineController, type Controller } from '../../client/runner/controller.ts'
 import { task } from '../../client/runner/writes.ts'
-import { QuotaObjectTracker, limitedResources, type QuotaTrackedResource } from './counted.ts'
+import {
+  QuotaObjectTracker,
+  limitedResources,
+  type QuotaTrackedResource,
+} from './quota-object-tracker.ts'
 
 /** A cache that missed both the creation and the deletion of an object reports neither. */
 const RECHECK_MS = 2000

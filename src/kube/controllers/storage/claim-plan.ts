@@ -10,7 +10,7 @@ import {
   volumesFor,
 } from '../../api/objects/volumes.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import type { PlanFor } from '../../client/runner/controller.ts'
 import { update } from '../../client/runner/writes.ts'
 import { VOLUMES_BY_CLAIM } from './indexes.ts'

@@ -3,7 +3,7 @@ import { controllerOf, controllerReference } from '../../api/objects/owners.ts'
 import { isDeleting, keyOf } from '../../api/objects/resource.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
 import { PODS_BY_CLAIM } from '../../client/cache/indexes.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import {
   defineController,
   watch,

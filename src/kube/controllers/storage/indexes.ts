@@ -1,7 +1,7 @@
 import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
 import { VolumeAttachment } from '../../api/generated/storage.ts'
 import { keyOf } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 
 /** Claims by `spec.volumeName`. Those without one have the empty term. */
 export const CLAIMS_BY_VOLUME: InformerIndex<PersistentVolumeClaim> = {

@@ -11,7 +11,7 @@ import {
 } from '../../api/objects/volumes.ts'
 import { PODS_BY_CLAIM } from '../../client/cache/indexes.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { normal, warning, type KubeEventDraft } from '../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import type { ReconcilePlan } from '../../client/runner/controller.ts'
 import { update } from '../../client/runner/writes.ts'
 

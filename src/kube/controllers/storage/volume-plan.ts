@@ -2,7 +2,7 @@ import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/cor
 import type { ObjectName } from '../../api/objects/resource.ts'
 import { BOUND_BY_CONTROLLER, PROVISIONED_BY } from '../../api/objects/volumes.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import { warning } from '../../client/events.ts'
+import { warning } from '../../client/event-recorder.ts'
 import type { ReconcilePlan } from '../../client/runner/controller.ts'
 import { task, update, type Write } from '../../client/runner/writes.ts'
 

@@ -6,7 +6,7 @@ import type {
 } from '../../api/history/index.ts'
 import type { ObjectName, Resource } from '../../api/objects/resource.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
-import { ApiHistorySource } from './api-past.ts'
+import { ApiHistorySource } from './api-history-source.ts'
 import { isController } from './managers.ts'
 
 /** Each version costs two requests. */

@@ -2,7 +2,7 @@ import { firstRevision, type ObjectHistorySource } from '../../api/history/index
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { discoverResources } from '../../client/discovery.ts'
 import type { UserNamedObject } from '../../client/target.ts'
-import { ApiHistorySource } from './api-past.ts'
+import { ApiHistorySource } from './api-history-source.ts'
 import { isRewindable } from './decide.ts'
 import { isContent, reasonOf, type RewindSources } from './gather.ts'
 import { writesTo, type ObjectHistoryEntry } from './history.ts'

@@ -4,7 +4,7 @@ import type { OwnerReference } from '../../api/generated/meta.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { discoverKind } from '../../client/discovery.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
-import { ignoring } from './api-past.ts'
+import { ignoring } from './api-history-source.ts'
 import { typeOf } from './declared.ts'
 import type { RewindStorageState } from './volumes.ts'
 

@@ -14,7 +14,7 @@ import type { KubeClient } from '../../client/kube-client.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import { isOwned, typeOf } from './declared.ts'
 import { CLAIM, withSpec } from './volumes.ts'
-import { withoutAddresses } from './write.ts'
+import { withoutAddresses } from './rewind-step-writer.ts'
 
 /** On a namespace that was restored under a new name: its name in the backup. */
 export const RESTORED_FROM = 'keelson.io/restored-from'

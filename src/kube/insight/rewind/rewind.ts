@@ -7,7 +7,7 @@ import type { RevisionTimeMark, ObjectHistorySource } from '../../api/history/in
 import { isDeleting, type KubeObject } from '../../api/objects/resource.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
 import type { UserNamedObject } from '../../client/target.ts'
-import { ApiHistorySource, ignoring } from './api-past.ts'
+import { ApiHistorySource, ignoring } from './api-history-source.ts'
 import { decide, isRewindable, volumeNameOf } from './decide.ts'
 import { manifestOf, typeOf } from './declared.ts'
 import { definitionNotes, goneKindNotes } from './definitions.ts'
@@ -33,7 +33,7 @@ import {
   type RewindWrite,
 } from './step.ts'
 import { assertInStore, isInStore } from './stores.ts'
-import { fingerprintOf, RewindStepWriter } from './write.ts'
+import { fingerprintOf, RewindStepWriter } from './rewind-step-writer.ts'
 import { exactText } from '../../api/numbers/exact-json.ts'
 
 /** The time of a revision is right to this much, by the clock of any machine. */

@@ -4,7 +4,7 @@ import type { ObjectHistoryScope } from '../../api/history/index.ts'
 import type { KubeObject, Resource } from '../../api/objects/resource.ts'
 import { collectionPath, selectionByName } from '../../client/kube-client.ts'
 import type { KubeClient } from '../../client/kube-client.ts'
-import { NoPastError } from './api-past.ts'
+import { NoPastError } from './api-history-source.ts'
 
 /** Reads the current revision of the store that a rewind's revisions belong to. */
 export type LatestRevisionReader = () => Promise<number>

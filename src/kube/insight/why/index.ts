@@ -15,5 +15,5 @@ export { parseDestination, type PodConnectionDestination } from './connection/de
 export { pathOf } from './connection/path.ts'
 export { explain, explainConnection, survey, WhyError, type WhyExplainOptions } from './explain.ts'
 export { FIX_KINDS, type WhyFixKind } from './fixes/kinds.ts'
-export { LiveDiagnosisRunner } from './reading/reader.ts'
+export { LiveDiagnosisRunner } from './reading/live-diagnosis-runner.ts'
 export { reportLines, type WhyReport, type WhyScanFinding } from './report.ts'

@@ -21,7 +21,7 @@ import {
   type TracedFinding,
 } from './finding.ts'
 import { ownChecksOf } from './objects/kinds.ts'
-import type { DiagnosisRunResult, LiveDiagnosisRunner } from './reading/reader.ts'
+import type { DiagnosisRunResult, LiveDiagnosisRunner } from './reading/live-diagnosis-runner.ts'
 import {
   cannotTell,
   headlineOf,

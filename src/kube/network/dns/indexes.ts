@@ -2,7 +2,7 @@ import { addressText, parseAddress } from '../../../base/net/addresses.ts'
 import { Service } from '../../api/generated/core.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
 import { keyOf } from '../../api/objects/resource.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 
 /** An address of a ready endpoint, and the label that names it below its Service. */
 export interface DnsEndpointHost {

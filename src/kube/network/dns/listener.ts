@@ -2,7 +2,7 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, isIPv6, type Server, type Socket } from 'node:net'
 import { errorText, ThrottledLog, type Clock } from '../../../base/index.ts'
-import type { DnsDeps } from './forwarder.ts'
+import type { DnsDeps } from './dns-forwarder.ts'
 import type { DnsResponder } from './responder.ts'
 import { framed, framesOf } from './wire.ts'
 

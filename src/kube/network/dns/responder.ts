@@ -17,7 +17,7 @@ import { dnsSettingsOf, hostReply, nameIn, stubOf, type DnsSettings } from './se
 import { decoded, encodeQuery, encodeResponse, parseQuery, rcodeOf } from './wire.ts'
 import type { DnsQuery, DnsTransport } from './wire.ts'
 import type { ClusterDnsZone } from './zone.ts'
-import { DnsForwarder, type DnsDeps } from './forwarder.ts'
+import { DnsForwarder, type DnsDeps } from './dns-forwarder.ts'
 
 /** Where a server is, and where it sends the names of other domains. */
 export interface DnsResponderOptions extends Omit<ClusterDnsZone, 'view'>, NodeNameServers {

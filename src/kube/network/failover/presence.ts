@@ -1,7 +1,7 @@
 // What a node tells its peers while it boots and while it shuts down.
 import { sleep } from '../../../base/index.ts'
 import { EndpointSlice } from '../../api/generated/discovery.ts'
-import type { NodeNetworkDeps } from '../host/host-watch.ts'
+import type { NodeNetworkDeps } from '../host/host-network-drift-monitor.ts'
 import { listTables } from '../nft.ts'
 
 const LOOK_MS = 100

@@ -1,7 +1,7 @@
 // Which node holds a load balancer's address. Each node decides that alone. Pure.
 import { createHash } from 'node:crypto'
 import { compareText } from '../../api/objects/resource.ts'
-import { PEER_HEALTH_EFFECTS, type PeerNodeHealth } from './peer-health.ts'
+import { PEER_HEALTH_EFFECTS, type PeerNodeHealth } from './peer-node-health-table.ts'
 
 /** A node with a ready endpoint, which `externalTrafficPolicy: Local` needs. */
 export interface FloatingIpCandidateNode {

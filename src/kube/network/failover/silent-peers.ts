@@ -5,7 +5,11 @@ import { join } from 'node:path'
 import { unlessThrown } from '../../../base/index.ts'
 import { textOrEmpty } from '../../../os/index.ts'
 import { parseSubnet } from '../subnets.ts'
-import { isUnreachable, type PeerNodeHealth, type PeerNodeHealthTable } from './peer-health.ts'
+import {
+  isUnreachable,
+  type PeerNodeHealth,
+  type PeerNodeHealthTable,
+} from './peer-node-health-table.ts'
 
 const FILE = 'silent-peers.json'
 

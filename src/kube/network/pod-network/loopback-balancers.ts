@@ -3,7 +3,7 @@
 import { errorText, type Log } from '../../../base/index.ts'
 import { LOOPBACK_BALANCER_CIDR as CIDR } from '../../api/objects/cloud.ts'
 import { runProgram } from '../../../os/index.ts'
-import type { NodeNetworkDeps } from '../host/host-watch.ts'
+import type { NodeNetworkDeps } from '../host/host-network-drift-monitor.ts'
 import { query } from '../iproute.ts'
 import { chain, transact } from '../nft.ts'
 

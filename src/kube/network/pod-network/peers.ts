@@ -1,7 +1,7 @@
 import { addressText, numberOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import type { Node } from '../../api/generated/core.ts'
 import { isSimulated } from '../../api/objects/simulated.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { contains, parseSubnet, type Subnet } from '../subnets.ts'
 import { isReady } from '../../api/objects/pods.ts'
 import { offerOf, type PodNetworkAdvertisement } from './paths/offer.ts'

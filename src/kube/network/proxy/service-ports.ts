@@ -11,9 +11,12 @@ import { isAtNodes, LOOPBACK_BALANCER_PREFIX, portName } from '../../api/objects
 import { GATEWAY_ENDPOINTS, isNodeDns } from '../../api/objects/cluster-dns.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { hasLabels } from '../../api/objects/selectors.ts'
-import type { FreeHostPorts } from './free-ports.ts'
+import type { FreeHostPorts } from './free-host-ports.ts'
 import { parseSubnet } from '../subnets.ts'
-import type { PeerNodeHealthTable, UnhealthyNodeTrafficMode } from '../failover/peer-health.ts'
+import type {
+  PeerNodeHealthTable,
+  UnhealthyNodeTrafficMode,
+} from '../failover/peer-node-health-table.ts'
 
 // Users' objects reach the rules only through this file, which checks every text and number.
 

@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import { isLoopback, type IpAddressFamily } from '../../../base/net/addresses.ts'
-import type { NodeNetworkDeps } from '../host/host-watch.ts'
+import type { NodeNetworkDeps } from '../host/host-network-drift-monitor.ts'
 import { findProgram, hostAddresses, runProgram } from '../../../os/index.ts'
 import type { ProxiedServicePort } from './service-ports.ts'
 

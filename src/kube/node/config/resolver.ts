@@ -1,6 +1,6 @@
 import { isLoopback } from '../../../base/net/addresses.ts'
 import type { Pod } from '../../api/generated/core.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 
 /** The settings of a `resolv.conf`. */
 export interface ResolvConf {

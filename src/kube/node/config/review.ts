@@ -1,5 +1,5 @@
 import type { Container, Pod, PodSpec } from '../../api/generated/core.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 
 /** What a node can enforce. */
 export interface NodeFeatures {

@@ -1,5 +1,5 @@
 import type { Pod, Service, ServicePort } from '../../api/generated/core.ts'
-import type { InformerCache } from '../../client/cache/cache.ts'
+import type { InformerCache } from '../../client/cache/informer-cache.ts'
 import type { ContainerEnvVariables } from './expansion.ts'
 
 type ServiceLinkVariable = readonly [name: string, value: string]

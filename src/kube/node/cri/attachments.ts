@@ -1,5 +1,5 @@
 import { callsOf, ignoreNotFound, type CriCall } from './calls.ts'
-import type { CriClient } from './client.ts'
+import type { CriClient } from './cri-client.ts'
 import { OWNED, POD_UID } from './labels.ts'
 import { ipsOf, isOnHostNetwork } from './statuses.ts'
 

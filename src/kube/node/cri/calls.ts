@@ -1,6 +1,6 @@
 import { errorText } from '../../../base/index.ts'
 import { RuntimeDownError } from '../runtime/start-error.ts'
-import { hasStatus, type CriClient } from './client.ts'
+import { hasStatus, type CriClient } from './cri-client.ts'
 
 /** Calls the runtime, and throws `RuntimeDownError` where a failure says nothing about the pod. */
 export type CriCall = CriClient['call']

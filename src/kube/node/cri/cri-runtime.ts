@@ -1,9 +1,9 @@
 import { errorText, retry } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod, Probe } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
-import type { KubeEventDraft } from '../../client/events.ts'
+import type { KubeEventDraft } from '../../client/event-recorder.ts'
 import { podResources } from '../config/resources.ts'
-import { ContainerProbeCounters } from '../probes/counts.ts'
+import { ContainerProbeCounters } from '../probes/container-probe-counters.ts'
 import type {
   PodChangeCause,
   RuntimePodState,
@@ -25,7 +25,7 @@ import {
   type CriRuntimeDeps,
 } from './parts.ts'
 import { readInfo, readProblem } from './runtime-facts.ts'
-import { listOwned, ContainerdEventWatcher } from './runtime-watch.ts'
+import { listOwned, ContainerdEventWatcher } from './containerd-event-watcher.ts'
 import * as sandboxes from './sandboxes.ts'
 
 const OPEN_RETRY_MS = 25

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { runProgram } from '../../../os/index.ts'
-import type { CriClient } from './client.ts'
+import type { CriClient } from './cri-client.ts'
 
 /**
  * Writes the runtime's unpacked images to disk. containerd syncs its record of a layer but not the

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { errorText, unlessThrown, type Timer } from '../../../base/index.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
-import { CRI_NAMESPACE, hasStatus, type CriClient } from './client.ts'
+import { CRI_NAMESPACE, hasStatus, type CriClient } from './cri-client.ts'
 
 /** Lets shims end by themselves, and makes one sweep do for a burst of deletions. */
 const SWEEP_DELAY_MS = 2000

@@ -5,7 +5,7 @@ import { compareText } from '../../api/objects/resource.ts'
 import type { RuntimeFeatures } from '../config/review.ts'
 import type { RuntimeInfo } from '../runtime/runtime.ts'
 import type { CriCall } from './calls.ts'
-import { hasStatus } from './client.ts'
+import { hasStatus } from './cri-client.ts'
 
 const STATUS_MS = 10_000
 

@@ -1,5 +1,5 @@
 import { PersistentVolume, PersistentVolumeClaim } from '../../api/generated/core.ts'
-import { normal, warning, type EventRecorder } from '../../client/events.ts'
+import { normal, warning, type EventRecorder } from '../../client/event-recorder.ts'
 import { storageBytes } from '../../csi-protocol/capabilities.ts'
 import { csiErrorText } from '../../csi-protocol/driver.ts'
 import { reportResize, resizeStageOf } from '../../csi-protocol/resize-status.ts'

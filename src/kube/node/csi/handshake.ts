@@ -1,6 +1,6 @@
 import { csiErrorText } from '../../csi-protocol/driver.ts'
-import { CsiSocketClient } from '../../csi-protocol/socket-client.ts'
-import type { CsiDriverRegistry } from './drivers.ts'
+import { CsiSocketClient } from '../../csi-protocol/csi-socket-client.ts'
+import type { CsiDriverRegistry } from './csi-driver-registry.ts'
 
 const TIMEOUT_MS = 10_000
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
 import { isKubeletDir, KUBELET_DIR } from '../volumes/paths.ts'
-import { CsiDriverRegistry, type CsiDriverRegistryOptions } from './drivers.ts'
+import { CsiDriverRegistry, type CsiDriverRegistryOptions } from './csi-driver-registry.ts'
 import type { PluginHandlersByType } from './handshake.ts'
 import {
   CSI_VOLUMES_DIR,
@@ -17,7 +17,7 @@ import {
   type CsiMountContext,
   type PublishedCsiVolume,
 } from './model.ts'
-import { NodePluginSocketWatcher } from './plugin-watcher.ts'
+import { NodePluginSocketWatcher } from './node-plugin-socket-watcher.ts'
 
 /** A pod cannot end while its set-up waits, so the set-up rather fails and is repeated. */
 const WAIT_MS = 10_000
@@ -87,7 +87,7 @@ export class NodeCsiManager implements CsiVolumeSetup {
 
   #load(): Promise<CsiVolumeSetup> {
     const { rootDir, node, setInUse } = this.#options
-    this.#mounter ??= import('./mounter.ts').then(({ CsiMounter }) => {
+    this.#mounter ??= import('./csi-mounter.ts').then(({ CsiMounter }) => {
       return new CsiMounter({
         deps: this.#deps,
         // Drivers expect their targets below the path that they mount.

@@ -3,7 +3,7 @@ import type { Container, Pod } from '../../api/generated/core.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
 import { amountsOf } from '../../api/objects/requests.ts'
 import { isHealthy, type DevicePlugin } from './device-plugins.ts'
-import type { DevicePluginAllocation } from './records.ts'
+import type { DevicePluginAllocation } from './pod-device-records.ts'
 
 /**
  * Has the plugin allocate a resource for each container that asks for it. The scheduler counts on

@@ -4,7 +4,7 @@ import { requestsFor } from '../../api/objects/devices.ts'
 import { isSidecar } from '../../api/objects/pods.ts'
 import type { ContainerConfig } from '../cri/generated/messages.ts'
 import type { ClaimResources, PodResources, Topology } from './generated/messages.ts'
-import type { PodDevices } from './records.ts'
+import type { PodDevices } from './pod-device-records.ts'
 
 /** A container's config with its devices. Its own variables and mounts win over a plugin's. */
 export function withDevices(

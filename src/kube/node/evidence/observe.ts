@@ -5,8 +5,8 @@ import type { Pod } from '../../api/generated/core.ts'
 import type { PodObservations, SocketAddressAndPort } from '../../api/observations.ts'
 import type { CriRuntime } from '../cri/cri-runtime.ts'
 import { bareId } from '../cri/labels.ts'
-import { CgroupStatsReader, childCgroup } from '../stats/cgroups.ts'
-import type { RecentValuesByPod } from './recent.ts'
+import { CgroupStatsReader, childCgroup } from '../stats/cgroup-stats-reader.ts'
+import type { RecentValuesByPod } from './recent-values-by-pod.ts'
 
 /** The kernel lists listeners first, so a pod with many connections loses only some of those. */
 const TABLE_BYTES_MAX = 1 << 18

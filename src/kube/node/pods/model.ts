@@ -6,7 +6,7 @@ import type {
   Probe,
   ResourceRequirements,
 } from '../../api/generated/core.ts'
-import type { KubeEventDraft } from '../../client/events.ts'
+import type { KubeEventDraft } from '../../client/event-recorder.ts'
 import type { RuntimePodState, ContainerProbeKind, ContainerRun } from '../runtime/runtime.ts'
 
 /** All that the plan for a pod depends on. Times are Unix milliseconds. */

@@ -1,5 +1,5 @@
 import { isFarAhead } from '../../../base/index.ts'
-import { normal, warning, type KubeEventDraft } from '../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import { readySandbox, viewContainers, type PodContainerState } from './containers.ts'
 import { deadlineOf, endingOf, type PodEndingState } from './ending.ts'
 import {

@@ -5,7 +5,7 @@ import type {
   Pod,
   Probe,
 } from '../../api/generated/core.ts'
-import type { KubeEventDraft } from '../../client/events.ts'
+import type { KubeEventDraft } from '../../client/event-recorder.ts'
 
 /** The namespaces and the addresses that the containers of a pod share. */
 export interface RuntimeSandbox {

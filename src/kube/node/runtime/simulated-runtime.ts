@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/index.ts'
 import type { Container, LifecycleHandler, Pod } from '../../api/generated/core.ts'
 import { NOTHING_RUNS, SIMULATED_LABEL } from '../../api/objects/simulated.ts'
-import { warning, type KubeEventDraft } from '../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../client/event-recorder.ts'
 import type {
   PodChangeCause,
   RuntimePodState,
@@ -14,7 +14,7 @@ import type {
 } from './runtime.ts'
 import { scriptOf, scriptProblems } from './script.ts'
 import { SimulatedContainer } from './simulated-container.ts'
-import { SimulatedNodeAddresses } from './simulated-network.ts'
+import { SimulatedNodeAddresses } from './simulated-node-addresses.ts'
 
 interface SimulatedPod {
   readonly uid: string

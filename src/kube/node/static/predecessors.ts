@@ -1,6 +1,6 @@
 import { CONFIG_HASH } from '../../api/objects/pods.ts'
 import { keyOf } from '../../api/objects/resource.ts'
-import type { CriClient } from '../cri/client.ts'
+import type { CriClient } from '../cri/cri-client.ts'
 import { OWNED } from '../cri/labels.ts'
 import type { ContainerRuntime } from '../runtime/runtime.ts'
 import type { StaticPods } from './static-pods.ts'

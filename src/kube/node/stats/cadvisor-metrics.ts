@@ -7,8 +7,8 @@ import {
   type CgroupDetailStats,
   type CgroupBlockIoStats,
   type CgroupMemory,
-} from './cgroups.ts'
-import type { NodeDiskStats } from './disks.ts'
+} from './cgroup-stats-reader.ts'
+import type { NodeDiskStats } from './disk-stats-reader.ts'
 import { podLabels } from './kubelet-metrics.ts'
 import type { InterfaceCounters, InterfaceTrafficCounters } from './network.ts'
 import type { PodStatsSample, CgroupReading, NodeStatsSample } from './sample.ts'

@@ -2,7 +2,7 @@
 import type { FsStats } from '../../api/objects/reports/stats-summary.ts'
 import type { PrometheusMetric, MetricSample } from '../../api/prometheus.ts'
 import { KUBERNETES_VERSION } from '../../api/version.ts'
-import type { NodeDiskStats } from './disks.ts'
+import type { NodeDiskStats } from './disk-stats-reader.ts'
 import type { PodStatsSample, CgroupReading, NodeStatsSample } from './sample.ts'
 
 type KubeletMetricLabels = MetricSample['labels']

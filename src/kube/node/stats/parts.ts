@@ -1,9 +1,9 @@
 import type { Clock } from '../../../base/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import type { ResourceAmounts } from '../../api/objects/requests.ts'
-import type { CriClient } from '../cri/client.ts'
+import type { CriClient } from '../cri/cri-client.ts'
 import type { CriRuntime } from '../cri/cri-runtime.ts'
-import type { NodeVolumeManager } from '../volumes/pod-volumes.ts'
+import type { NodeVolumeManager } from '../volumes/node-volume-manager.ts'
 
 /** What the stats of a real node are read from. */
 export interface NodeStatsDeps {

@@ -1,9 +1,9 @@
-import { TimeSliceScheduler } from '../../../base/index.ts'
+import { TimeSlicer } from '../../../base/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
 import { isTerminal } from '../../api/objects/pods.ts'
 import { bareId } from '../cri/labels.ts'
 import type { ContainerRun } from '../runtime/runtime.ts'
-import { childCgroup, type CgroupStatsReader, type CgroupMemory } from './cgroups.ts'
+import { childCgroup, type CgroupStatsReader, type CgroupMemory } from './cgroup-stats-reader.ts'
 import type { NodeStatsDeps } from './parts.ts'
 
 /** The CPU time and the memory of a cgroup at one moment. */
@@ -52,7 +52,7 @@ export async function takeSample(
     return cpuNs === undefined ? undefined : memory && { path, ...moment, cpuNs, memory }
   }
   const pods: PodStatsSample[] = []
-  const turns = new TimeSliceScheduler(clock)
+  const turns = new TimeSlicer(clock)
   for (const pod of parts.pods().filter((one) => !isTerminal(one))) {
     await turns.next()
     const { sandboxes, runs } = await runtime.podState(pod.metadata.uid)

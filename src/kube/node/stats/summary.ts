@@ -7,7 +7,7 @@ import type {
 } from '../../api/objects/reports/stats-summary.ts'
 import { timeText } from '../../api/times.ts'
 import type { CpuRates } from './cpu-rates.ts'
-import type { NodeDiskStats } from './disks.ts'
+import type { NodeDiskStats } from './disk-stats-reader.ts'
 import type { InterfaceCounters } from './network.ts'
 import type { PodStatsSample, CgroupReading, NodeStatsSample } from './sample.ts'
 

@@ -1,5 +1,5 @@
 import type { Container, Pod } from '../../api/generated/core.ts'
-import type { CriClient } from '../cri/client.ts'
+import type { CriClient } from '../cri/cri-client.ts'
 import type { ContainerRun } from '../runtime/runtime.ts'
 
 /** What the agent's HTTPS server reads from the agent and its runtime. */

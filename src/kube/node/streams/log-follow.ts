@@ -2,7 +2,7 @@ import { watch } from 'node:fs'
 import { dirname } from 'node:path'
 import { sleep, type Clock } from '../../../base/index.ts'
 import type { CriLogEntry } from './log-file.ts'
-import type { RotatingLogReader } from './log-rotations.ts'
+import type { RotatingLogReader } from './rotating-log-reader.ts'
 
 /** A runtime may report a container's exit just before it has written the last lines. */
 const LAST_LINES_MS = 50

@@ -3,10 +3,10 @@ import type { IncomingMessage } from 'node:http'
 import { connect } from 'node:net'
 import { pipeBothWays } from '../../../rpc/index.ts'
 import type { Pod } from '../../api/generated/core.ts'
-import { ExecStatusGuard } from '../../client/streams/status-guard.ts'
+import { ExecStatusGuard } from '../../client/streams/exec-status-guard.ts'
 import { bareId, POD_UID } from '../cri/labels.ts'
 import { allContainers, HttpError, startedRuns, type AgentApiSources } from './agent-api.ts'
-import { SpdyPingDelayer } from './held-pings.ts'
+import { SpdyPingDelayer } from './spdy-ping-delayer.ts'
 
 /** The headers that negotiate a stream. The runtime needs no others. */
 const STREAM_HEADER = /^(connection|upgrade|origin|x-stream-protocol-version|sec-websocket-.*)$/

@@ -10,7 +10,7 @@ import type { RevocationData } from '../../api/objects/revocations.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
 import { HttpError, type AgentApiSources, type KubeletStatsHandler } from './agent-api.ts'
 import { authorize } from './authorize.ts'
-import { ContainerLogsHandler } from './container-logs.ts'
+import { ContainerLogsHandler } from './container-logs-handler.ts'
 import { showsRevoked } from './revoked-callers.ts'
 import { joinStream, prepareStream } from './runtime-streams.ts'
 

@@ -7,7 +7,7 @@ import { backoffMs, errorText, sleep, type BackoffDelays } from '../../../base/i
 import { TUNNEL_PATH, TUNNEL_PROTOCOL } from '../../api/objects/node-tunnel.ts'
 import type { ApiServerConnectionConfig } from '../../client/access.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
-import { accessAt } from '../../client/http/failover.ts'
+import { accessAt } from '../../client/http/api-server-failover.ts'
 import { trustOptions } from '../../client/http/http-transport.ts'
 
 const RETRY: BackoffDelays = { firstMs: 250, maxMs: 10_000 }

@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/generated/core.ts'
 import type { KubeClientDeps } from '../../client/deps.ts'
-import type { KubeEventDraft } from '../../client/events.ts'
+import type { KubeEventDraft } from '../../client/event-recorder.ts'
 import type { LocalVolumeDiskUsage } from '../../csi-protocol/driver.ts'
-import type { CriClient } from '../cri/client.ts'
+import type { CriClient } from '../cri/cri-client.ts'
 import type { NodeHealthTracker } from '../node-health.ts'
-import type { NodePodManager } from '../node-pods.ts'
+import type { NodePodManager } from '../node-pod-manager.ts'
 import type { ContainerRuntime } from '../runtime/runtime.ts'
 import type { SoftEvictionPolicy, EvictionThresholds } from './thresholds.ts'
 

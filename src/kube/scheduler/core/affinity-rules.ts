@@ -5,7 +5,7 @@ import {
   type SchedulerFilterPlugin,
   type SchedulerScorePlugin,
 } from './attempt.ts'
-import { TopologyDomainCounts, domainOf } from './domains.ts'
+import { TopologyDomainCounts, domainOf } from './topology-domain-counts.ts'
 import type { SchedulerNodeInfo } from './node-state.ts'
 import type { SchedulerPodInfo } from './pod-info.ts'
 

@@ -1,5 +1,5 @@
 import type { InformerCacheReader } from '../../client/cache/view.ts'
-import type { SchedulerCache } from './cluster.ts'
+import type { SchedulerCache } from './scheduler-cache.ts'
 import type { SchedulerNodeInfo } from './node-state.ts'
 import type { SchedulerPodInfo } from './pod-info.ts'
 

@@ -19,7 +19,7 @@ import {
   type SchedulerFilterPlugin,
   type SchedulerScorePlugin,
 } from './attempt.ts'
-import { TopologyDomainCounts, domainOf } from './domains.ts'
+import { TopologyDomainCounts, domainOf } from './topology-domain-counts.ts'
 import { toleratesNode } from './node-rules.ts'
 import type { SchedulerNodeInfo, SchedulerPodQuery } from './node-state.ts'
 import { selectorTags } from './tags.ts'

@@ -4,7 +4,7 @@ import { driverEntry } from '../../api/objects/csi.ts'
 import { keyOf } from '../../api/objects/resource.ts'
 import { nodeSelectorMatches } from '../../api/objects/selectors.ts'
 import { allowsNode, claimNamesOf, SELECTED_NODE } from '../../api/objects/volumes.ts'
-import type { InformerIndex } from '../../client/cache/cache.ts'
+import type { InformerIndex } from '../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../client/cache/view.ts'
 import {
   crowded,

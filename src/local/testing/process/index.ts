@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { serveParent, tellParent } from '../../../os/index.ts'
 import type { TestClusterCalls, TempFolderNotice } from '../protocol/index.ts'
-import { ServedTestCluster } from './served-cluster.ts'
+import { ServedTestCluster } from './served-test-cluster.ts'
 
 /** Answers the test's calls, and exits when the test asks for it or ends, or a signal arrives. */
 export function serveTestCluster(): Promise<never> {

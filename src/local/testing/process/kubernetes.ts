@@ -12,13 +12,13 @@ import {
   readRanges,
   type ApiRequestPipeline,
 } from '../../../kube/apiserver/index.ts'
-import type { ApiServerKeys } from '../../../kube/pki/authority.ts'
+import type { ApiServerKeys } from '../../../kube/pki/api-certificate-authority.ts'
 import { ApiClient } from '../../../kube/client/api-client.ts'
 import { withInformers, type KubeComponentDeps } from '../../../kube/client/cache/informers.ts'
 import { KubeClient } from '../../../kube/client/kube-client.ts'
 import { startControlPlane } from '../../../kube/control-plane/control-plane.ts'
 import { kubeconfigText } from '../../../kube/control-plane/kubeconfig-text.ts'
-import { ApiListener } from '../../../kube/control-plane/listener.ts'
+import { ApiListener } from '../../../kube/control-plane/api-listener.ts'
 import { CONTROLLERS } from '../../../kube/controllers/index.ts'
 import { runSimulatedNodes } from '../../../kube/node/simulated-nodes.ts'
 import { realClock, realRandom } from '../../../os/index.ts'

@@ -12,7 +12,7 @@ import { grpcNetwork } from '../../../store/raft/transport/index.ts'
 import { http2Engine } from '../../../rpc/http2/index.ts'
 import { CLUSTER_VERSION } from '../../../store/server/index.ts'
 import { hasVote, MembershipError } from '../../../store/state/membership/index.ts'
-import { TestMemberListeners } from './member-ports.ts'
+import { TestMemberListeners } from './test-member-listeners.ts'
 
 /** What a {@link TestMember} is made of. */
 export interface TestMemberParts {

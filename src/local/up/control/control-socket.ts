@@ -1,7 +1,7 @@
 import { join } from 'node:path'
-import type { LanMachine } from '../lan/machine.ts'
+import type { LanMachine } from '../lan/lan-machine.ts'
 import type { LocalCluster } from '../../../store/process/local-cluster/index.ts'
-import type { ConsoleLink } from '../../../console/process/links.ts'
+import type { ConsoleLink } from '../../../console/process/one-time-console-links.ts'
 import { serveJson } from '../../../rpc/json-socket/index.ts'
 import type { UpNodeView } from '../../../machines/layout/node-names.ts'
 

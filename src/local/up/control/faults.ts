@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { lookAt, termOf } from './cluster-status.ts'
 import type { UpNodeAction } from './control-socket.ts'
-import type { UpClusterRemoteControl } from './local-members.ts'
+import type { UpClusterRemoteControl } from './up-cluster-remote-control.ts'
 import type { UpMemberWithProcessState } from '../../../store/process/local-cluster/member-pid.ts'
 import { actOnNode, isNodeName, listNodes } from './node-control.ts'
 

@@ -4,7 +4,7 @@ import { findProgram } from '../../../os/index.ts'
 import { hostManager, installCommand } from '../../../machines/doctor/host-checks/programs.ts'
 import { OUTSIDE_CIDR, OUTSIDE_DNS_IP } from './addresses.ts'
 import type { IsolationNamespaces } from '../../../os/isolation/namespaces.ts'
-import { ScriptProcess } from '../../../os/isolation/script.ts'
+import { ScriptProcess } from '../../../os/isolation/script-process.ts'
 
 const TAP = 'tap0'
 const MASQUERADE = `table ip outside {

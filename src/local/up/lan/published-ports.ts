@@ -1,7 +1,7 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import { familyOf } from '../../../base/net/addresses.ts'
-import type { NamespaceLan } from './lan.ts'
+import type { NamespaceLan } from './namespace-lan.ts'
 import { splice } from './relay.ts'
 
 /** A machine may drop the connection, so the next one is tried after this time. */

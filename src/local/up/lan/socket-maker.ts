@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { RpcChildProcess, serveParent } from '../../../os/index.ts'
 import { MAIN, SOCKET_MAKER_COMMAND } from '../../../os/program/program-path.ts'
-import { cleanEnvironment } from '../../../os/isolation/script.ts'
+import { cleanEnvironment } from '../../../os/isolation/script-process.ts'
 
 const IDLE_MS = 5000
 const CONNECT_TIMEOUT_MS = 10_000

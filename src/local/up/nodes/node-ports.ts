@@ -2,7 +2,7 @@ import { errorText } from '../../../base/index.ts'
 import { familyOf, type IpAddressFamily } from '../../../base/net/addresses.ts'
 import { Service } from '../../../kube/api/generated/core.ts'
 import type { KubeComponentDeps } from '../../../kube/client/cache/informers.ts'
-import type { NamespaceLan } from '../lan/lan.ts'
+import type { NamespaceLan } from '../lan/namespace-lan.ts'
 import { publishTcp, publishUdp, type PublishedPortAddress } from '../lan/published-ports.ts'
 
 const LOOPBACK = '127.0.0.1'

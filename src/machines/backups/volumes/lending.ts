@@ -7,11 +7,11 @@ import type { Duplex } from 'node:stream'
 import { hostAndPort, sleep } from '../../../base/index.ts'
 import { BACKUPS_ROUTE, RELAY_PROTOCOL } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import type { ResticRepositoryAccess } from '../../../kube/addons/local-volumes/backups/orders.ts'
-import { restUrl } from '../../../kube/addons/local-volumes/backups/relay.ts'
+import { restUrl } from '../../../kube/addons/local-volumes/backups/backup-connection-relay.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
-import { ResticRestServer, type RepositoryAccessMode } from './rest-server.ts'
+import { ResticRestServer, type RepositoryAccessMode } from './restic-rest-server.ts'
 
 /** The unused connections that wait at the agent. Each is replaced when restic uses it. */
 const SPARES = 3

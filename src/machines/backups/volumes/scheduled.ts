@@ -3,7 +3,7 @@ import type { BackupLocationConfig, BackupOwner } from '../../../store/backup/ar
 import { retry } from '../../../base/index.ts'
 import { listSaved } from '../../../kube/addons/local-volumes/backups/restic.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
-import { ApiCertificateAuthority } from '../../../kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../kube/pki/api-certificate-authority.ts'
 import { realClock, removeFolders } from '../../../os/index.ts'
 import { commandClient } from '../../layout/discovery.ts'
 import { readClaims } from './claims.ts'

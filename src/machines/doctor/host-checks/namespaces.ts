@@ -1,7 +1,7 @@
 import { errorText, quote } from '../../../base/index.ts'
 import { runProgram, textOrEmpty } from '../../../os/index.ts'
 import { isRoot } from '../../../os/isolation/namespaces.ts'
-import { withProgramDirs } from '../../../os/isolation/script.ts'
+import { withProgramDirs } from '../../../os/isolation/script-process.ts'
 import { verdictsOf } from '../../../kube/health/finding.ts'
 import type { HealthFinding } from '../../../base/health/finding.ts'
 

@@ -1,7 +1,7 @@
 // The host's own containerd, for a node that is told to use it.
 import { join, resolve } from 'node:path'
 import { errorText, sleep } from '../../../base/index.ts'
-import { CriClient, hasStatus } from '../../../kube/node/cri/client.ts'
+import { CriClient, hasStatus } from '../../../kube/node/cri/cri-client.ts'
 import { findProgram, realClock } from '../../../os/index.ts'
 import { verdictsOf } from '../../../kube/health/finding.ts'
 import type { HealthFinding } from '../../../base/health/finding.ts'

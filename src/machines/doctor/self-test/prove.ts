@@ -9,7 +9,12 @@ import { commandClient } from '../../layout/discovery.ts'
 import { verdictsOf } from '../../../kube/health/finding.ts'
 import { execIn, readLog } from './pod-calls.ts'
 import { PROOF_IMAGE } from './request.ts'
-import { NODE_IS_DOWN, SelfTestNamespace, VOLUME_DIR, type SelfTestPod } from './stage.ts'
+import {
+  NODE_IS_DOWN,
+  SelfTestNamespace,
+  VOLUME_DIR,
+  type SelfTestPod,
+} from './self-test-namespace.ts'
 import { isTrue } from '../../../kube/api/objects/conditions.ts'
 import type { HealthFinding } from '../../../base/health/finding.ts'
 import { notChecked } from '../../../base/health/finding.ts'

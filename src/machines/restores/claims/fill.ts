@@ -15,7 +15,7 @@ import {
   withDerivedPassword,
   withKeyOf,
 } from '../../backups/repository/repository.ts'
-import { AgentRefusal, type RestorePointAgentClient } from './agents.ts'
+import { AgentRefusal, type RestorePointAgentClient } from './restore-point-agent-client.ts'
 import type { RestorePoint } from './points.ts'
 import type { RestoreCommandDeps } from './session-type.ts'
 

@@ -3,7 +3,7 @@
 import { driverOn } from '../../../kube/addons/csi-controllers/agent-calls.ts'
 import { isProvisioning, RECLAIMING } from '../../../kube/addons/csi-controllers/marks.ts'
 import { asksForCopy } from '../../../kube/addons/local-volumes/checks.ts'
-import { idOf } from '../../../kube/addons/local-volumes/folder-store.ts'
+import { idOf } from '../../../kube/addons/local-volumes/volume-folder-store.ts'
 import { isPooled } from '../../../kube/addons/local-volumes/names.ts'
 import { Node, PersistentVolume, PersistentVolumeClaim } from '../../../kube/api/generated/core.ts'
 import { StorageClass } from '../../../kube/api/generated/storage.ts'

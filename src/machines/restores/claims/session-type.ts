@@ -5,7 +5,7 @@ import type {
   VolumeBackupWork,
 } from '../../../kube/addons/local-volumes/backups/orders.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
-import type { RestorePointAgentClient } from './agents.ts'
+import type { RestorePointAgentClient } from './restore-point-agent-client.ts'
 
 /** What a restore works with. All its I/O goes through this, so the simulator can run it. */
 export interface RestoreCommandDeps {

@@ -18,7 +18,7 @@ import type { InformerCacheReader } from '../../../kube/client/cache/view.ts'
 import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { factsOfVolume } from '../../backups/volumes/claims.ts'
 import { localVolumeOf, type LocalVolume } from '../../backups/volumes/cluster.ts'
-import type { NodeAgentUnavailability } from './agents.ts'
+import type { NodeAgentUnavailability } from './restore-point-agent-client.ts'
 import { backupPoint, nodePoint, type RestorePoint, type RestorePointKind } from './points.ts'
 import type { RestoreCommandDeps } from './session.ts'
 

@@ -1,4 +1,4 @@
-import { SnapshotDbFileReader, EtcdDatabaseReader } from '../../../store/snapshot/index.ts'
+import { SnapshotFileReader, EtcdDatabase } from '../../../store/snapshot/index.ts'
 import { bytesToLatin1, decodeJson, unlessThrown } from '../../../base/index.ts'
 import { SETTINGS } from '../../../kube/api/objects/revocations.ts'
 import { ENCRYPTED } from '../../../kube/apiserver/storage/encryption/encryption.ts'
@@ -17,16 +17,16 @@ const KUBEADM_KEY = `${OBJECTS}configmaps/kube-system/kubeadm-config`
 
 /** Checks a snapshot file, and reads what its newest revision has of Kubernetes. */
 export async function inspect(path: string): Promise<BackupContentsSummary> {
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
     await file.sum(true, () => {})
-    return contentsOf(new EtcdDatabaseReader(file))
+    return contentsOf(new EtcdDatabase(file))
   } finally {
     await file.close()
   }
 }
 
-function contentsOf(backup: EtcdDatabaseReader): BackupContentsSummary {
+function contentsOf(backup: EtcdDatabase): BackupContentsSummary {
   const encrypted = new Set<string>()
   const nodes = new Set<string>()
   let hasObjects = false

@@ -21,7 +21,7 @@ import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
 import { realClock, roomForCopy } from '../../../os/index.ts'
 import { backupsOfVolume } from '../../backups/repository/retention.ts'
 import { factsOfVolume } from '../../backups/volumes/claims.ts'
-import { RestorePointAgentClient } from '../claims/agents.ts'
+import { RestorePointAgentClient } from '../claims/restore-point-agent-client.ts'
 import { reasonsToLeave, type VolumeToRestore } from './after-store-plan.ts'
 import {
   localVolumes,

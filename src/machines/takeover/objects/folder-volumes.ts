@@ -1,5 +1,5 @@
 // PersistentVolumes that are folders on a node, and their form as Keelson's local volumes. Pure.
-import { idOf } from '../../../kube/addons/local-volumes/folder-store.ts'
+import { idOf } from '../../../kube/addons/local-volumes/volume-folder-store.ts'
 import { Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { affinityTo, LOCAL_DRIVER } from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'

@@ -2,7 +2,7 @@ import type { Method } from '../../../proto/index.ts'
 import type { RpcCallOptions } from '../../engine.ts'
 import type { RpcError } from '../../status.ts'
 import type { HpackHeaderField } from '../hpack/field.ts'
-import { Http2Stream } from '../stream.ts'
+import { Http2Stream } from '../http2-stream.ts'
 
 /** Receives the events of a client call. */
 export interface GrpcClientCallListener {

@@ -13,7 +13,7 @@ import {
   type GrpcClientCallListener,
 } from './client-call.ts'
 import type { Http2ConnectionEvents } from '../connection-events.ts'
-import { Http2FrameConnection } from '../connection.ts'
+import { FrameConnection } from '../frame-connection.ts'
 import { connectText, type Http2Dialer } from './dial.ts'
 import { StreamError } from '../errors.ts'
 import { PREFACE, Setting } from '../frames/frames.ts'
@@ -27,10 +27,10 @@ import {
   isMetadata,
   type HpackHeaderField,
 } from '../hpack/field.ts'
-import { Http2ClientKeepalive } from './keepalive.ts'
-import { GrpcMessageReader, type RpcMessageReceiver } from '../message-reader.ts'
+import { ClientKeepalive } from './client-keepalive.ts'
+import { MessageReader, type RpcMessageReceiver } from '../message-reader.ts'
 import { readInPlace } from '../read-in-place.ts'
-import { ConnectionReceiveBudget } from '../receive-budget.ts'
+import { ReceiveBudget } from '../receive-budget.ts'
 
 const post = createField(':method', 'POST')
 const fields = [
@@ -53,7 +53,7 @@ const STREAM_ID_MAX = 2 ** 31 - 1
 export class Http2ClientConnection
   implements Http2ConnectionEvents<ClientCall>, ClientCallConnection, RpcMessageReceiver<ClientCall>
 {
-  readonly #connection: Http2FrameConnection<ClientCall>
+  readonly #connection: FrameConnection<ClientCall>
   readonly #scheme: HpackHeaderField
   readonly #authority: HpackHeaderField
   /** By path. */
@@ -63,12 +63,12 @@ export class Http2ClientConnection
   /** Calls that wait because the server's stream limit is reached. */
   readonly #waiting = new Set<GrpcClientCallListener>()
   readonly #handshake: NodeJS.Timeout
-  readonly #keepalive: Http2ClientKeepalive
+  readonly #keepalive: ClientKeepalive
   // Unbounded, because the caller decides how large its replies are.
   readonly #held = new RpcBufferBudget(Infinity)
-  readonly #reader = new GrpcMessageReader<ClientCall>(
+  readonly #reader = new MessageReader<ClientCall>(
     replyBytesMax,
-    new ConnectionReceiveBudget(Infinity),
+    new ReceiveBudget(Infinity),
     this.#held,
     this,
   )
@@ -96,10 +96,10 @@ export class Http2ClientConnection
       this.#connection.sendSettings([[Setting.enablePush, 0]])
     })
     socket.on('error', (error) => this.#connection.close(connectText(error)))
-    this.#connection = new Http2FrameConnection(socket, false, this.#held, this)
+    this.#connection = new FrameConnection(socket, false, this.#held, this)
     readInPlace(socket, (chunk) => this.#connection.read(chunk))
     const { keepaliveIntervalMs, keepaliveTimeoutMs } = options
-    this.#keepalive = new Http2ClientKeepalive(keepaliveIntervalMs, keepaliveTimeoutMs, {
+    this.#keepalive = new ClientKeepalive(keepaliveIntervalMs, keepaliveTimeoutMs, {
       wanted: () => this.#connection.streams.size > 0,
       ping: () => this.#connection.writer.ping(),
       dead: () => this.#connection.close('no answer to a ping'),

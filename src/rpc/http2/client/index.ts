@@ -3,4 +3,4 @@
  *
  * It must not import `../server/`, because programs that only call import it without the engine.
  */
-export { Http2Channel } from './channel.ts'
+export { Http2Channel } from './http2-channel.ts'

@@ -1,6 +1,6 @@
 import { parseEndpoint } from '../../endpoint-url.ts'
 import type { RpcChannel, RpcConnectOptions } from '../../engine.ts'
-import { Http2Channel } from './channel.ts'
+import { Http2Channel } from './http2-channel.ts'
 import { dial } from './dial.ts'
 
 /** How far the latest connection attempt of a channel came. */

@@ -3,9 +3,9 @@ import { TLSSocket } from 'node:tls'
 import { flushSoon } from '../flush-queue.ts'
 import { Flag, FRAME_BYTES_MAX, FrameType } from './frames.ts'
 import type { RpcBufferReservation } from '../../held-bytes.ts'
-import { HpackEncoder } from '../hpack/encoder.ts'
+import { HpackEncoder } from '../hpack/hpack-encoder.ts'
 import type { HpackHeaderField } from '../hpack/field.ts'
-import { SocketOutputBuffer } from './out-buffer.ts'
+import { OutputBuffer } from './output-buffer.ts'
 import { PingAcks } from './ping-acks.ts'
 
 /** DATA frames are held back while this many bytes wait for the socket. */
@@ -30,7 +30,7 @@ export type Http2Setting = readonly [id: number, value: number]
  */
 export class FrameWriter {
   readonly encoder: HpackEncoder = new HpackEncoder()
-  readonly out: SocketOutputBuffer = new SocketOutputBuffer()
+  readonly out: OutputBuffer = new OutputBuffer()
   readonly #acks = new PingAcks(this.out, () => this.touch())
   readonly #socket: Duplex
   /** With an empty queue, OpenSSL copies a write at once but reports its completion later. */
@@ -140,7 +140,7 @@ export class FrameWriter {
     others: Iterable<readonly [name: string, value: string]>,
     last: boolean,
   ): void {
-    const scratch = new SocketOutputBuffer()
+    const scratch = new OutputBuffer()
     this.encoder.begin(scratch)
     for (const field of kept) this.encoder.writeKept(scratch, field)
     for (const [name, value] of others) this.encoder.write(scratch, name, value)

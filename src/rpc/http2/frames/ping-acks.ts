@@ -1,5 +1,5 @@
 import { Flag, FrameType } from './frames.ts'
-import type { SocketOutputBuffer } from './out-buffer.ts'
+import type { OutputBuffer } from './output-buffer.ts'
 
 /** Pings this close together mark a busy connection. An acknowledgement waits at most as long. */
 const BUSY_MS = 100
@@ -10,7 +10,7 @@ const BUSY_MS = 100
  * comes after that reply, which therefore causes no new ping.
  */
 export class PingAcks {
-  readonly #out: SocketOutputBuffer
+  readonly #out: OutputBuffer
   readonly #flushSoon: () => void
   /** The halves of the payload that is not acknowledged yet. */
   #high = 0
@@ -19,7 +19,7 @@ export class PingAcks {
   #pingedAt = -Infinity
   #timer: NodeJS.Timeout | undefined
 
-  constructor(out: SocketOutputBuffer, flushSoon: () => void) {
+  constructor(out: OutputBuffer, flushSoon: () => void) {
     this.#out = out
     this.#flushSoon = flushSoon
   }

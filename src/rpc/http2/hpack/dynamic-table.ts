@@ -1,7 +1,7 @@
 import { fieldSize, type HpackHeaderField } from './field.ts'
 
 /** The fields one side has announced, newest first; bounded by the sum of their sizes. */
-export class HpackDynamicTable {
+export class DynamicTable {
   // A ring: the newest at `#head - 1`.
   #fields: (HpackHeaderField | undefined)[] = Array.from({ length: 64 })
   #head = 0

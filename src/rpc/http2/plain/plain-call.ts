@@ -1,8 +1,8 @@
 import { Fifo } from '../../../base/index.ts'
-import type { Http2FrameConnection } from '../connection.ts'
+import type { FrameConnection } from '../frame-connection.ts'
 import { StreamError } from '../errors.ts'
 import { HpackFieldKind, type HpackHeaderField } from '../hpack/field.ts'
-import { Http2Stream } from '../stream.ts'
+import { Http2Stream } from '../http2-stream.ts'
 
 /** The start of a response. The values of a repeated header are joined by commas. */
 export interface PlainResponseHead {
@@ -14,14 +14,14 @@ export interface PlainResponseHead {
 export class PlainCall extends Http2Stream {
   /** Called once, when the response is complete or has failed. */
   onEnd: (() => void) | undefined = undefined
-  readonly #connection: Http2FrameConnection<PlainCall>
+  readonly #connection: FrameConnection<PlainCall>
   readonly #head = Promise.withResolvers<PlainResponseHead | undefined>()
   readonly #chunks = new Fifo<Buffer>()
   #hasHead = false
   #outcome: 'open' | 'complete' | Error = 'open'
   #wakeReader: (() => void) | undefined
 
-  constructor(id: number, connection: Http2FrameConnection<PlainCall>) {
+  constructor(id: number, connection: FrameConnection<PlainCall>) {
     super(id, connection.flow.initialWindow)
     this.#connection = connection
   }

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { RpcBufferBudget } from '../../held-bytes.ts'
 import type { Http2ConnectionEvents } from '../connection-events.ts'
-import { Http2FrameConnection } from '../connection.ts'
+import { FrameConnection } from '../frame-connection.ts'
 import { Http2Code, StreamError } from '../errors.ts'
 import { PREFACE, Setting } from '../frames/frames.ts'
 import type { HeaderBlock } from '../frames/header-block.ts'
@@ -26,14 +26,14 @@ export interface PlainClientEvents {
  */
 export class PlainClient implements Http2ConnectionEvents<PlainCall> {
   readonly #socket: Socket
-  readonly #connection: Http2FrameConnection<PlainCall>
+  readonly #connection: FrameConnection<PlainCall>
   readonly #events: PlainClientEvents
   #nextId = 1
 
   /** `socket` must be connected. */
   constructor(socket: Socket, events: PlainClientEvents) {
     // Unbounded, because the caller decides how much it sends, and windows bound the responses.
-    const connection = new Http2FrameConnection(socket, false, new RpcBufferBudget(Infinity), this)
+    const connection = new FrameConnection(socket, false, new RpcBufferBudget(Infinity), this)
     this.#connection = connection
     this.#socket = socket
     this.#events = events

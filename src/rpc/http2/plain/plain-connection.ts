@@ -1,13 +1,13 @@
 import type { Socket } from 'node:net'
 import type { RpcBufferBudget, RpcBufferReservation } from '../../held-bytes.ts'
 import type { Http2ConnectionEvents } from '../connection-events.ts'
-import { Http2FrameConnection } from '../connection.ts'
+import { FrameConnection } from '../frame-connection.ts'
 import { StreamError } from '../errors.ts'
 import { WINDOW_DEFAULT } from '../frames/frames.ts'
 import type { HeaderBlock } from '../frames/header-block.ts'
 import { streamsAllowed } from '../frames/settings.ts'
 import { requestHead } from '../server/request-head.ts'
-import { Http2ServerInput } from '../server/server-input.ts'
+import { ServerInput } from '../server/server-input.ts'
 import { PlainStream } from './plain-stream.ts'
 
 /** The limits and the handler of a {@link PlainConnection}. */
@@ -22,7 +22,7 @@ export interface PlainConnectionOptions {
 
 /** The server's end of an HTTP/2 connection whose requests are plain HTTP, not gRPC. */
 export class PlainConnection implements Http2ConnectionEvents<PlainStream> {
-  readonly connection: Http2FrameConnection<PlainStream>
+  readonly connection: FrameConnection<PlainStream>
   readonly bodies: RpcBufferReservation
   readonly #options: PlainConnectionOptions
   readonly #idle: NodeJS.Timeout
@@ -32,12 +32,12 @@ export class PlainConnection implements Http2ConnectionEvents<PlainStream> {
   constructor(socket: Socket, options: PlainConnectionOptions) {
     const { held, idleMs, streamsMax } = options
     // A small window, because a request may wait in a queue before its body is read.
-    const connection = new Http2FrameConnection(socket, true, held, this, WINDOW_DEFAULT)
+    const connection = new FrameConnection(socket, true, held, this, WINDOW_DEFAULT)
     this.connection = connection
     this.bodies = held.open(() => connection.fail('enhanceYourCalm', 'too many unread bodies'))
     this.#options = options
     this.#idle = setTimeout(() => this.#closeIfIdle(), idleMs).unref()
-    const input = new Http2ServerInput(connection)
+    const input = new ServerInput(connection)
     socket.on('data', (chunk: Buffer) => {
       input.read(chunk)
       this.#startOpened()

@@ -1,10 +1,10 @@
 import { Fifo } from '../../../base/index.ts'
 import type { RpcBufferReservation } from '../../held-bytes.ts'
-import type { Http2FrameConnection } from '../connection.ts'
+import type { FrameConnection } from '../frame-connection.ts'
 import { WINDOW_DEFAULT } from '../frames/frames.ts'
 import type { Http2RequestHead } from '../frames/header-block.ts'
 import type { HpackHeaderField } from '../hpack/field.ts'
-import { Http2Stream } from '../stream.ts'
+import { Http2Stream } from '../http2-stream.ts'
 
 /** A response is full once this much waits for the client's windows or the socket. */
 const QUEUED_BYTES_HIGH = 16 << 10
@@ -14,7 +14,7 @@ const NO_BODY = new Uint8Array(0)
 
 /** What a stream shares with the others of its connection. */
 interface PlainStreamConnection {
-  readonly connection: Http2FrameConnection<PlainStream>
+  readonly connection: FrameConnection<PlainStream>
   /** The request bodies that no handler has read yet. */
   readonly bodies: RpcBufferReservation
 }

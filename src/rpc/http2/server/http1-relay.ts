@@ -3,7 +3,7 @@ import { duplexPair, type Duplex } from 'node:stream'
 import { errorText } from '../../../base/index.ts'
 import { connectionWindowBytes, streamQueueBytesMax } from '../../limits.ts'
 import { describeSocket, factsOf } from '../../listener/socket-facts.ts'
-import type { Http2FrameConnection } from '../connection.ts'
+import type { FrameConnection } from '../frame-connection.ts'
 import { StreamError } from '../errors.ts'
 import type { Http2RequestHead } from '../frames/header-block.ts'
 import { HpackFieldKind, isPseudo, type HpackHeaderField } from '../hpack/field.ts'
@@ -17,13 +17,13 @@ const HOP_FIELDS = new Set(['connection', 'keep-alive', 'transfer-encoding', 'up
  * serves both. Only browsers and curl over TLS take this path.
  */
 export class Http1Relay implements NonGrpcRequestEvents {
-  readonly #connection: Http2FrameConnection<ServerCall>
+  readonly #connection: FrameConnection<ServerCall>
   readonly #stream: ServerCall
   readonly #request: ClientRequest
   #response: IncomingMessage | undefined
 
   constructor(
-    connection: Http2FrameConnection<ServerCall>,
+    connection: FrameConnection<ServerCall>,
     stream: ServerCall,
     { method, path }: Http2RequestHead,
     onHttp1: (socket: Duplex) => void,

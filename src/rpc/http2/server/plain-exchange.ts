@@ -1,5 +1,5 @@
 import type { RpcServerOptions } from '../../engine.ts'
-import type { Http2FrameConnection } from '../connection.ts'
+import type { FrameConnection } from '../frame-connection.ts'
 import type { Http2RequestHead } from '../frames/header-block.ts'
 import { Http1Relay } from './http1-relay.ts'
 import type { NonGrpcRequestEvents, ServerCall } from './server-call.ts'
@@ -12,7 +12,7 @@ interface ServedRpcRoutes {
 
 /** Relays a non-gRPC request to the HTTP/1 handler. Refuses it at a gRPC path or without one. */
 export function answerPlainly(
-  connection: Http2FrameConnection<ServerCall>,
+  connection: FrameConnection<ServerCall>,
   stream: ServerCall,
   head: Http2RequestHead,
   { options: { onHttp1 }, routes }: ServedRpcRoutes,
@@ -29,7 +29,7 @@ export function answerPlainly(
 const text = Buffer.from('this address serves gRPC: POST application/grpc\n')
 
 function refuse(
-  connection: Http2FrameConnection<ServerCall>,
+  connection: FrameConnection<ServerCall>,
   stream: ServerCall,
   method: string,
 ): void {

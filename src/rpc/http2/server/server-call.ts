@@ -1,13 +1,13 @@
-import type { SyncPromiseListener } from '../../../base/index.ts'
+import type { LaterListener } from '../../../base/index.ts'
 import type { RpcCallContext, ReplySink } from '../../handler.ts'
 import { streamQueueBytesMax } from '../../limits.ts'
 import type { RpcError } from '../../status.ts'
 import type { HeaderBlock } from '../frames/header-block.ts'
 import type { HpackHeaderField } from '../hpack/field.ts'
 import { metadataOf } from '../metadata.ts'
-import type { RpcMessageQueue } from '../message-queue.ts'
+import type { MessageQueue } from '../message-queue.ts'
 import type { RpcRoute } from '../../route.ts'
-import { Http2Stream } from '../stream.ts'
+import { Http2Stream } from '../http2-stream.ts'
 
 /** Receives the events of a request that is not gRPC. */
 export interface NonGrpcRequestEvents {
@@ -42,14 +42,14 @@ export interface ServerCallConnection {
 /** One server call: the handler's context and the connection's stream state. */
 export class ServerCall
   extends Http2Stream
-  implements RpcCallContext, ReplySink<unknown>, SyncPromiseListener<unknown>
+  implements RpcCallContext, ReplySink<unknown>, LaterListener<unknown>
 {
   readonly route: RpcRouteOrRefusal
   readonly fields: readonly HpackHeaderField[]
   readonly encoding: string | undefined
   readonly headBytes: number
   /** Requests of a streaming call. */
-  requests: RpcMessageQueue | undefined = undefined
+  requests: MessageQueue | undefined = undefined
   /** A unary call's one message, and whether it has come. */
   request: unknown = undefined
   requested = false

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream'
 import { assert, tell, UNKNOWN_CLIENT } from '../../../base/index.ts'
 import { decodeRequest, encodeFailure } from '../../answers.ts'
-import { EncodedReplyPieces } from '../../encoded-pieces.ts'
+import { EncodedPieces } from '../../encoded-pieces.ts'
 import {
   connectionBufferBytesMax,
   connectionQueueBytesMax,
@@ -11,17 +11,17 @@ import { serverDeadlineMs } from '../../server-deadline.ts'
 import { RpcError } from '../../status.ts'
 import { callerGone, abortPaced } from '../../caller-gone.ts'
 import type { Http2ConnectionEvents } from '../connection-events.ts'
-import { Http2FrameConnection } from '../connection.ts'
+import { FrameConnection } from '../frame-connection.ts'
 import { StreamError } from '../errors.ts'
-import { HeaderBytesBudget } from './head-budget.ts'
+import { HeaderBudget } from './header-budget.ts'
 import type { HeaderBlock, Http2RequestHead } from '../frames/header-block.ts'
 import { HpackFieldKind, isPseudo } from '../hpack/field.ts'
-import { Http2ClientKeepalive } from '../client/keepalive.ts'
-import { RpcMessageQueue } from '../message-queue.ts'
-import { GrpcMessageReader, type RpcMessageReceiver } from '../message-reader.ts'
-import { GrpcPingEnforcer } from '../../ping-policy.ts'
+import { ClientKeepalive } from '../client/client-keepalive.ts'
+import { MessageQueue } from '../message-queue.ts'
+import { MessageReader, type RpcMessageReceiver } from '../message-reader.ts'
+import { PingEnforcer } from '../../ping-enforcer.ts'
 import { readInPlace } from '../read-in-place.ts'
-import { MESSAGE_COST_BYTES, ConnectionReceiveBudget } from '../receive-budget.ts'
+import { MESSAGE_COST_BYTES, ReceiveBudget } from '../receive-budget.ts'
 import { answerPlainly } from './plain-exchange.ts'
 import { requestHead } from './request-head.ts'
 import type { SocketPeerIdentity } from '../../listener/socket-facts.ts'
@@ -29,10 +29,10 @@ import { commonNameOf } from '../../tls/common-name.ts'
 import type { RpcRoute } from '../../route.ts'
 import { sendPieces } from '../send-pieces.ts'
 import { ServerCall, type ServerCallConnection } from './server-call.ts'
-import { Http2ServerInput } from './server-input.ts'
+import { ServerInput } from './server-input.ts'
 import { noGrpc, routeOf, type Http2ServerSharedState } from './server-share.ts'
 import { streamsAllowed } from '../frames/settings.ts'
-import { Http2ClientStallDetector } from './stall-watch.ts'
+import { StallDetector } from './stall-detector.ts'
 import { answerHead, errorHead, sharedAnswer, statusFields, statusOk } from '../status-fields.ts'
 
 /** Enough for constant headers or trailers, and for a shared error. */
@@ -51,17 +51,17 @@ export class Http2ServerConnection
   readonly commonName: string | undefined
   readonly isTrusted: boolean
   readonly #share: Http2ServerSharedState
-  readonly #connection: Http2FrameConnection<ServerCall>
-  readonly #keepalive: Http2ClientKeepalive
-  readonly #pings: GrpcPingEnforcer
+  readonly #connection: FrameConnection<ServerCall>
+  readonly #keepalive: ClientKeepalive
+  readonly #pings: PingEnforcer
   /** Handlers that have not returned, also those whose caller is gone. */
   #running = 0
   /** The number of open non-gRPC requests. */
   #plain = 0
-  readonly #heads: HeaderBytesBudget
-  readonly #received: ConnectionReceiveBudget
-  readonly #reader: GrpcMessageReader<ServerCall>
-  readonly #stalls: Http2ClientStallDetector
+  readonly #heads: HeaderBudget
+  readonly #received: ReceiveBudget
+  readonly #reader: MessageReader<ServerCall>
+  readonly #stalls: StallDetector
 
   constructor(socket: Duplex, share: Http2ServerSharedState) {
     const { remoteAddress, remotePort } = socket as SocketPeerIdentity
@@ -70,30 +70,26 @@ export class Http2ServerConnection
     this.commonName = commonNameOf(socket)
     this.isTrusted = share.isTrusted === true
     this.#share = share
-    this.#connection = new Http2FrameConnection(socket, true, share.held, this)
+    this.#connection = new FrameConnection(socket, true, share.held, this)
     const { options } = share
     const halfOfAll = (options.heldBytesMax ?? 0) / 2
-    this.#received = new ConnectionReceiveBudget(Math.max(connectionBufferBytesMax, halfOfAll))
-    this.#reader = new GrpcMessageReader(options.receiveBytesMax, this.#received, share.held, this)
-    this.#heads = new HeaderBytesBudget(share.heads)
-    const input = new Http2ServerInput(
+    this.#received = new ReceiveBudget(Math.max(connectionBufferBytesMax, halfOfAll))
+    this.#reader = new MessageReader(options.receiveBytesMax, this.#received, share.held, this)
+    this.#heads = new HeaderBudget(share.heads)
+    const input = new ServerInput(
       this.#connection,
       () => options.shares?.clientOf(this) ?? UNKNOWN_CLIENT,
     )
     readInPlace(socket, (chunk) => share.reads.read(input, chunk))
     this.#connection.sendSettings(streamsAllowed(options.concurrentStreamsMax))
-    this.#pings = new GrpcPingEnforcer(options.keepaliveMinTimeMs)
-    this.#keepalive = new Http2ClientKeepalive(
-      options.keepaliveIntervalMs,
-      options.keepaliveTimeoutMs,
-      {
-        wanted: () => true,
-        ping: () => this.#connection.writer.ping(),
-        dead: () => this.#connection.close('no answer to a ping'),
-      },
-    )
+    this.#pings = new PingEnforcer(options.keepaliveMinTimeMs)
+    this.#keepalive = new ClientKeepalive(options.keepaliveIntervalMs, options.keepaliveTimeoutMs, {
+      wanted: () => true,
+      ping: () => this.#connection.writer.ping(),
+      dead: () => this.#connection.close('no answer to a ping'),
+    })
     this.#keepalive.start()
-    this.#stalls = new Http2ClientStallDetector(this.#connection, this.#keepalive)
+    this.#stalls = new StallDetector(this.#connection, this.#keepalive)
   }
 
   /** A progress counter: queued reply bytes that have left the socket. */
@@ -274,7 +270,7 @@ export class Http2ServerConnection
   }
 
   #startBidi(call: ServerCall, route: Extract<RpcRoute, { type: 'bidi' }>): void {
-    const requests = new RpcMessageQueue((bytes) => this.#taken(call, bytes))
+    const requests = new MessageQueue((bytes) => this.#taken(call, bytes))
     call.requests = requests
     this.#run(call, () => route.handler(requests, call, call))
   }
@@ -307,7 +303,7 @@ export class Http2ServerConnection
   answer(call: ServerCall, reply: unknown): void {
     this.#returned(call)
     if (call.ended) return
-    if (reply instanceof EncodedReplyPieces) {
+    if (reply instanceof EncodedPieces) {
       this.#sendHead(call)
       return this.#run(call, () => sendPieces(this.#connection, call, reply))
     }

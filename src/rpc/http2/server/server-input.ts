@@ -1,17 +1,17 @@
 import { UNKNOWN_CLIENT, type ClientPath } from '../../../base/index.ts'
-import type { ScheduledInputReader } from '../../listener/read-turns.ts'
-import type { Http2FrameConnection } from '../connection.ts'
+import type { ScheduledInputReader } from '../../listener/input-read-scheduler.ts'
+import type { FrameConnection } from '../frame-connection.ts'
 import { PREFACE } from '../frames/frames.ts'
-import type { Http2Stream } from '../stream.ts'
+import type { Http2Stream } from '../http2-stream.ts'
 
 /** One client's input, scheduled by `InputReadScheduler`. It checks and strips the preface. */
-export class Http2ServerInput<S extends Http2Stream> implements ScheduledInputReader {
+export class ServerInput<S extends Http2Stream> implements ScheduledInputReader {
   readonly client: () => ClientPath
-  readonly #connection: Http2FrameConnection<S>
+  readonly #connection: FrameConnection<S>
   /** Bytes of the preface that have come. */
   #preface = 0
 
-  constructor(connection: Http2FrameConnection<S>, client = (): ClientPath => UNKNOWN_CLIENT) {
+  constructor(connection: FrameConnection<S>, client = (): ClientPath => UNKNOWN_CLIENT) {
     this.client = client
     this.#connection = connection
   }

@@ -1,10 +1,10 @@
 import { unknownMethod } from '../../answers.ts'
 import type { RpcServerOptions } from '../../engine.ts'
 import type { RpcBufferBudget } from '../../held-bytes.ts'
-import type { InputReadScheduler } from '../../listener/read-turns.ts'
+import type { InputReadScheduler } from '../../listener/input-read-scheduler.ts'
 import type { RpcRoute } from '../../route.ts'
 import { RpcError } from '../../status.ts'
-import type { HeaderBytesTotal } from './head-budget.ts'
+import type { HeaderBytesTotal } from './header-budget.ts'
 import type { Http2RequestHead } from '../frames/header-block.ts'
 import type { RpcRouteOrRefusal } from './server-call.ts'
 

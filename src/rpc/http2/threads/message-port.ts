@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream'
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import type { RpcChannel } from '../../engine.ts'
-import { Http2Channel } from '../client/channel.ts'
+import { Http2Channel } from '../client/http2-channel.ts'
 
 /** A port closes with its thread, and a busy thread must not be disconnected. */
 const NO_PINGS = { keepaliveIntervalMs: Infinity, keepaliveTimeoutMs: Infinity }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { EMPTY_BYTES, equalBytes, errorText } from '../../../base/index.ts'
-import { SUM_BYTES } from '../../snapshot/backup-file.ts'
+import { SUM_BYTES } from '../../snapshot/snapshot-file-reader.ts'
 import type { BackupFileChunks, BackupStorage } from './place.ts'
 
 /** Follows the bytes of a snapshot file, which ends with the SHA-256 of all that comes before. */

@@ -1,9 +1,9 @@
 import { basename, dirname } from 'node:path'
-import { FolderBackupStorage } from './folder-place.ts'
+import { FolderStorage } from './folder-storage.ts'
 import { ArchiveError, type BackupEnvironmentVariables, type BackupStorage } from './place.ts'
 import { s3Address } from './s3-address.ts'
 import { S3Client } from './s3-client.ts'
-import { S3BackupStorage } from './s3-place.ts'
+import { S3Storage } from './s3-storage.ts'
 
 /** Where backups are, as the user gave it. Empty settings come from the environment. */
 export interface BackupLocationConfig {
@@ -27,10 +27,10 @@ export function openPlace(
   const { url, s3Endpoint, s3Region } = location
   if (isS3Url(url)) {
     const address = s3Address(url, s3Endpoint, s3Region, env)
-    return new S3BackupStorage(new S3Client(address, env), address, signal)
+    return new S3Storage(new S3Client(address, env), address, signal)
   }
   const scheme = /^[a-z][a-z0-9]*:\//i.exec(url)?.[0]
-  if (scheme === undefined) return new FolderBackupStorage(url, signal)
+  if (scheme === undefined) return new FolderStorage(url, signal)
   const text = `a backup location must be a folder or s3://BUCKET/PREFIX, not ${scheme}...`
   throw new ArchiveError('badLocation', text)
 }

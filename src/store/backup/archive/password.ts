@@ -10,7 +10,7 @@ import {
   passwordReadings,
   unlessThrown,
 } from '../../../base/index.ts'
-import { ENCRYPTED_MARK, SUM_BYTES } from '../../snapshot/backup-file.ts'
+import { ENCRYPTED_MARK, SUM_BYTES } from '../../snapshot/snapshot-file-reader.ts'
 import { BackupError } from '../../snapshot/errors.ts'
 import { SnapshotFileHasher } from './checksum.ts'
 import {

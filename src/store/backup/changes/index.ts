@@ -12,7 +12,7 @@
  * compacted history back only for a limited time. When a chain cannot be continued, a new snapshot
  * begins a new one.
  */
-export { ChangeArchive, type ChangeArchiveCalls } from './archive.ts'
+export { ChangeArchive, type ChangeArchiveCalls } from './change-archive.ts'
 export { listChain, type ListedChain } from './chain-list.ts'
 export { checkChain } from './check-chain.ts'
 export { generationsOf, refuseUnrelated } from './choose-store.ts'

@@ -1,7 +1,7 @@
 import { ArchiveError, idsOf, owns } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupOwner, BackupStorage } from '../archive/index.ts'
-import { SnapshotDbFileReader } from '../../snapshot/backup-file.ts'
-import { EtcdDatabaseReader } from '../../snapshot/etcd-backup.ts'
+import { SnapshotFileReader } from '../../snapshot/snapshot-file-reader.ts'
+import { EtcdDatabase } from '../../snapshot/etcd-database.ts'
 import { wayTo } from './head.ts'
 import { pointText } from './position.ts'
 import type { ReachableBackup } from './reach.ts'
@@ -35,9 +35,9 @@ async function revisionIn(
   path: string,
   store: BackupOwner | undefined,
 ): Promise<number | undefined> {
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
-    const snapshot = new EtcdDatabaseReader(file)
+    const snapshot = new EtcdDatabase(file)
     const owner = snapshot.owner()
     return store && owner && owns(store, idsOf(owner)) ? snapshot.revision() : undefined
   } finally {

@@ -6,9 +6,9 @@ import type { StampedHistory } from '../../state/mvcc/index.ts'
 import { ArchiveError, backupsOf, familiesAmong, findBackups, originOf } from '../archive/index.ts'
 import { ownersAmong, ownerText, sharedRevision } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupOwner, BackupStorage } from '../archive/index.ts'
-import { SnapshotDbFileReader } from '../../snapshot/backup-file.ts'
+import { SnapshotFileReader } from '../../snapshot/snapshot-file-reader.ts'
 import { BackupError } from '../../snapshot/errors.ts'
-import { EtcdDatabaseReader } from '../../snapshot/etcd-backup.ts'
+import { EtcdDatabase } from '../../snapshot/etcd-database.ts'
 import { stampsOf } from '../../snapshot/stamp-items.ts'
 import { generationAt, generationsOf, refuseUnrelated } from './choose-store.ts'
 import { planHistory, rivalDoubt } from './plan.ts'
@@ -18,7 +18,7 @@ import { keepDownloads, stageSnapshot, writeReplayed, type BackupSource } from '
 
 /** The history in backups. The caller closes it. */
 export interface BackupHistory extends StampedHistory {
-  readonly backup: EtcdDatabaseReader
+  readonly backup: EtcdDatabase
   close(): Promise<void>
 }
 
@@ -125,12 +125,12 @@ async function openStaged(
 }
 
 async function historyIn(path: string): Promise<BackupHistory> {
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
     if (!file.hasSum)
       throw new BackupError('noSum', `${path} is not a snapshot file, or is truncated`)
     await file.sum(true, () => {})
-    const backup = new EtcdDatabaseReader(file)
+    const backup = new EtcdDatabase(file)
     const compactRevision = backup.compactRevision()
     const stamps = stampsOf(backup.stampRuns())
     return {

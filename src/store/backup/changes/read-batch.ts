@@ -1,4 +1,4 @@
-import { assert, type Clock, type TimeSliceScheduler } from '../../../base/index.ts'
+import { assert, type Clock, type TimeSlicer } from '../../../base/index.ts'
 import { codec, type ChainPosition, type Change, type Encodable } from '../../../proto/index.ts'
 import type { Event } from '../../../proto/index.ts'
 import type { RecordChange } from '../../state/apply/index.ts'
@@ -42,7 +42,7 @@ export function revisionTimeOf({ stamps }: MvccStore, revision: number): number 
 /** Encodes changes in slices, while the store goes on. `check` throws to end it after a pause. */
 export async function readBatch(
   unsaved: UnsavedChanges,
-  { clock, turns }: { readonly clock: Clock; readonly turns: TimeSliceScheduler },
+  { clock, turns }: { readonly clock: Clock; readonly turns: TimeSlicer },
   check: () => void,
 ): Promise<EncodedChangeBatch> {
   const reader = new ChangeBatchReader(unsaved)

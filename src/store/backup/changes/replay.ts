@@ -8,7 +8,7 @@ import { addAuth, restoreAuth } from '../../snapshot/auth-items.ts'
 import type { BoltWriter } from '../../snapshot/bolt/index.ts'
 import { Bucket, MetaKey, numberBytes, RevisionKeyEncoder } from '../../snapshot/buckets.ts'
 import { BackupError } from '../../snapshot/errors.ts'
-import type { BackupKeyWrite, EtcdDatabaseReader } from '../../snapshot/etcd-backup.ts'
+import type { BackupKeyWrite, EtcdDatabase } from '../../snapshot/etcd-database.ts'
 import { memoryBackend, stampsOf } from '../../snapshot/stamp-items.ts'
 import { addOwner } from '../../snapshot/state-items.ts'
 import type { BoltItemSource } from '../../snapshot/write-backup.ts'
@@ -22,7 +22,7 @@ const WRITES_PER_STEP = 1000
 
 /** A replay. It needs at least one chain. */
 export interface ReplayOrder {
-  readonly base: EtcdDatabaseReader
+  readonly base: EtcdDatabase
   readonly chains: readonly UnlockedChain[]
   readonly to: BackupPoint | undefined
   /**
@@ -168,7 +168,7 @@ async function* addWrites(
   }
 }
 
-function authAfter(base: EtcdDatabaseReader, state: ReplayedRecords): AuthStore {
+function authAfter(base: EtcdDatabase, state: ReplayedRecords): AuthStore {
   const records = new Map<string, Uint8Array>()
   restoreAuth(new AuthStore(memoryBackend(records)), base.auth())
   for (const [key, value] of state.records) {
@@ -179,7 +179,7 @@ function authAfter(base: EtcdDatabaseReader, state: ReplayedRecords): AuthStore 
   return auth
 }
 
-function addLeases(file: BoltWriter, base: EtcdDatabaseReader, state: ReplayedRecords): void {
+function addLeases(file: BoltWriter, base: EtcdDatabase, state: ReplayedRecords): void {
   const leases = new Map<string, Uint8Array>()
   for (const { key, value } of base.itemsOf(Bucket.lease)) leases.set(bytesToLatin1(key), value)
   for (const [key, value] of state.records) {
@@ -195,7 +195,7 @@ function addLeases(file: BoltWriter, base: EtcdDatabaseReader, state: ReplayedRe
   }
 }
 
-function addMeta(file: BoltWriter, base: EtcdDatabaseReader, compacted: number): void {
+function addMeta(file: BoltWriter, base: EtcdDatabase, compacted: number): void {
   const names = [MetaKey.finishedCompaction, MetaKey.scheduledCompaction]
   const marks = names.map((key) => ({ key, value: new RevisionKeyEncoder().of(compacted, 0) }))
   const others = [...base.itemsOf(Bucket.meta)].filter(({ key }) => {

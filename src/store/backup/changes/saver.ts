@@ -1,11 +1,11 @@
 import { backoffMs, errorText, nap, showId, unlessAborted } from '../../../base/index.ts'
-import { TimeSliceScheduler, type Clock, type DiskStoreReadView } from '../../../base/index.ts'
+import { TimeSlicer, type Clock, type DiskStoreReadView } from '../../../base/index.ts'
 import { assert, loadRange, type Log } from '../../../base/index.ts'
 import type { RunningMember } from '../../member/index.ts'
 import type { ChainPosition } from '../../../proto/index.ts'
 import { readStateMeta, readStateMoment, STATE_META_KEYS } from '../../state/apply/index.ts'
 import { ownerOf } from '../../snapshot/owner.ts'
-import type { ChangeArchiveCalls } from './archive.ts'
+import type { ChangeArchiveCalls } from './change-archive.ts'
 import type { ChainTail } from './chain-file.ts'
 import { HistoryHold } from './history-hold.ts'
 import { askProgress, serveProgress } from './leader-progress.ts'
@@ -50,7 +50,7 @@ export class ChangeSaver {
   /** Whether no chain can be continued. */
   needsSnapshot = false
   readonly #parts: ChangeSaverParts
-  readonly #turns: TimeSliceScheduler
+  readonly #turns: TimeSlicer
   /** The chain that is being continued. */
   #tail: ChainTail | undefined
   readonly #hold: HistoryHold
@@ -70,7 +70,7 @@ export class ChangeSaver {
   constructor(parts: ChangeSaverParts) {
     this.#parts = parts
     this.#saved = parts.saved
-    this.#turns = new TimeSliceScheduler(parts.clock)
+    this.#turns = new TimeSlicer(parts.clock)
     this.#hold = new HistoryHold(parts.clock, () => this.#hurry())
     parts.member.journal.keep()
     this.#advanceHold()

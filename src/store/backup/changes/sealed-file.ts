@@ -2,7 +2,7 @@
 // nonce, the ciphertext and the tag of AES-256-GCM, which also authenticates the line.
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto'
 import { decodeJson, unlessThrown } from '../../../base/index.ts'
-import { SUM_BYTES } from '../../snapshot/backup-file.ts'
+import { SUM_BYTES } from '../../snapshot/snapshot-file-reader.ts'
 
 const CIPHER = 'aes-256-gcm'
 const NONCE_BYTES = 12

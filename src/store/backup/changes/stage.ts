@@ -10,9 +10,9 @@ import { decryptSnapshot, findBackups, isEncrypted, isS3Url } from '../archive/i
 import { originOf, readIfPresent, readPassword, readStart } from '../archive/index.ts'
 import type { BackupEnvironmentVariables, BackupLocationConfig } from '../archive/index.ts'
 import type { BackupCatalogEntry, BackupStorage, NamedBackups } from '../archive/index.ts'
-import { SnapshotDbFileReader } from '../../snapshot/backup-file.ts'
+import { SnapshotFileReader } from '../../snapshot/snapshot-file-reader.ts'
 import { BackupError } from '../../snapshot/errors.ts'
-import { EtcdDatabaseReader } from '../../snapshot/etcd-backup.ts'
+import { EtcdDatabase } from '../../snapshot/etcd-database.ts'
 import { writeSnapshot } from '../../snapshot/write-backup.ts'
 import { readChainKey } from './chain-start.ts'
 import { refuseUnrelated } from './choose-store.ts'
@@ -170,13 +170,13 @@ export async function writeReplayed(
   )
   const basePath = await plainCopy(source, place, plan.base.name, stage)
   if (chains.length === 0) return { file: basePath, replayed: undefined }
-  const baseFile = await SnapshotDbFileReader.open(basePath)
+  const baseFile = await SnapshotFileReader.open(basePath)
   const copies = join(stage, 'changes')
   try {
     await makeFolder(copies)
     source.tell(`replaying the changes after ${place.locate(plan.base.name)}`)
     const load = isS3Url(source.location.url) ? loadOnce(copies) : undefined
-    const base = new EtcdDatabaseReader(baseFile)
+    const base = new EtcdDatabase(baseFile)
     const { addItems, ...replayed } = await replay({ base, chains, to: plan.to, compactAt, load })
     const file = join(stage, 'replayed.db')
     await save(blobsOf(writeSnapshot(addItems, realClock, source.signal)), file)

@@ -23,7 +23,7 @@ import { checkAccess, planBackups, type CheckedBackupSettings } from './backup-p
 import { ChangesProcess } from './changes-process.ts'
 import { withLeaderMetrics } from './leader-metrics.ts'
 import { runJob } from './run-job.ts'
-import { BackgroundBackupVerifier } from '../verify/background.ts'
+import { BackgroundVerifier } from '../verify/background-verifier.ts'
 import type { ScheduledVerifyRequest } from '../verify/scheduled.ts'
 
 /** In the member's folder. It keeps the metric over a restart, and the schedule never reads it. */
@@ -124,7 +124,7 @@ async function startBackups(
   log: Log,
 ): Promise<RunningBackupSchedule> {
   const { location, schedule, keep, changesMs, budgetBytes, passwordFile } = plan
-  const proofs = new BackgroundBackupVerifier({ clock: realClock, log })
+  const proofs = new BackgroundVerifier({ clock: realClock, log })
   const workDir = join(folder, WORK_DIR)
   const isProving = (): boolean => proofs.isReading
   const objects = await objectBackups?.start({ member, plan, workDir, isProving, log })

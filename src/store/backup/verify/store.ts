@@ -9,9 +9,9 @@ import type { BackupSource, ReplayPlan } from '../changes/index.ts'
 import {
   BackupError,
   backupHash,
-  SnapshotDbFileReader,
+  SnapshotFileReader,
   backupStatus,
-  EtcdDatabaseReader,
+  EtcdDatabase,
 } from '../../snapshot/index.ts'
 import { restoreBackup } from '../../snapshot/index.ts'
 import { SILENT_LOG, unlessThrown, type MemberNetwork } from '../../../base/index.ts'
@@ -79,9 +79,9 @@ export async function proveChanges(
 
 /** Undefined if the two do not have the same span of history. */
 async function hasHash(path: string, live: HistoryHash): Promise<boolean | undefined> {
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
-    const backup = new EtcdDatabaseReader(file)
+    const backup = new EtcdDatabase(file)
     // Both 0 and -1 mean that nothing was compacted.
     const isCompactedAlike =
       Math.max(backup.compactRevision(), 0) === Math.max(live.compactRevision, 0)
@@ -172,10 +172,10 @@ async function countServed(
 }
 
 async function keysIn(path: string): Promise<ReadonlySet<string>> {
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
     const keys = new Set<string>()
-    backupStatus(new EtcdDatabaseReader(file), keys)
+    backupStatus(new EtcdDatabase(file), keys)
     // A restore with a revision bump leaves a placeholder without a key.
     keys.delete('')
     return keys

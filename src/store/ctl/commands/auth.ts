@@ -1,7 +1,7 @@
 import { method } from '../../../proto/index.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { wireView } from '../output/view.ts'
 
 const enableMethod = method('etcdserverpb.Auth', 'AuthEnable')
@@ -28,7 +28,7 @@ const enableCommand = command('enable', {
 })
 
 /** Creates the root role and grants it to the user `root`, as `auth enable` requires. */
-async function makeRoot(ctl: CtlCommandContext): Promise<void> {
+async function makeRoot(ctl: CommandContext): Promise<void> {
   await ctl.call(addRoleMethod, { name: 'root' })
   await ctl.call(grantRoleMethod, { user: 'root', role: 'root' })
 }

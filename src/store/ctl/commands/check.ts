@@ -6,7 +6,7 @@ import { bool, text } from '../args/flags.ts'
 import { readMetrics } from '../../health/read-metrics.ts'
 import { showProgress } from '../output/progress.ts'
 import { runLoad, type PutLoadReport } from '../put-load.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 
 const PERF_SECONDS = 60
 /** Pass criteria of `check perf`: share of the target rate, worst latency, and deviation. */
@@ -143,7 +143,7 @@ const datascaleCommand = command('datascale', {
 })
 
 /** The resident memory of the first endpoint's member, in bytes. */
-async function memory(ctl: CtlCommandContext, when: string): Promise<number> {
+async function memory(ctl: CommandContext, when: string): Promise<number> {
   const { urlOf, tls } = await ctl.connection()
   const [endpoint = ''] = await ctl.endpoints()
   const name = 'process_resident_memory_bytes'

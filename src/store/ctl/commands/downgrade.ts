@@ -1,7 +1,7 @@
 import { DowngradeAction, method } from '../../../proto/index.ts'
 import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments } from '../ctl-error.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { wireView } from '../output/view.ts'
 
 const downgradeMethod = method('etcdserverpb.Maintenance', 'Downgrade')
@@ -15,7 +15,7 @@ function readVersion(args: readonly string[]): string {
 }
 
 async function downgrade(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   action: number,
   word: string,
   version = '',

@@ -4,7 +4,7 @@ import { badArguments } from '../ctl-error.ts'
 import { bool } from '../args/flags.ts'
 import { rangeView } from './get.ts'
 import { claimName, hold } from './lock.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { withLease } from '../with-lease.ts'
 
 /** The TTL of a candidate's lease, as in etcd's Go client. */
@@ -43,7 +43,7 @@ export const electCommand = command('elect', {
 })
 
 /** Prints the current leader and each new one, until interrupted. */
-async function listen(ctl: CtlCommandContext, name: string): Promise<void> {
+async function listen(ctl: CommandContext, name: string): Promise<void> {
   const client = await ctl.client()
   for await (const kv of observe(client, name, ctl.io.interruption())) {
     const reply = { header: undefined, kvs: [kv], more: false, count: 0 }

@@ -16,7 +16,7 @@ import {
   type EndpointHealth,
 } from '../output/endpoint-view.ts'
 import { int } from '../args/flags.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 const alarmMethod = method('etcdserverpb.Maintenance', 'Alarm')
@@ -50,7 +50,7 @@ const healthCommand = command('health', {
  * failed read is added to `failures`.
  */
 async function checkHealth(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   endpoint: string,
   failures: CtlError[],
 ): Promise<EndpointHealth> {
@@ -113,7 +113,7 @@ const hashCommand = command('hashkv', {
 
 /** Queries the endpoints in turn and reports each failure on stderr. */
 async function askEach<T extends HashKVResponse | StatusResponse>(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   endpoints: readonly string[],
   what: string,
   ask: (endpoint: string) => Promise<T>,

@@ -9,12 +9,12 @@ export const hashKvCommand = command('hashkv', {
   flags: { rev: int('maximum revision to hash (default: latest revision)') },
   run: async ({ args, ctl, flags }) => {
     const path = onlyArgument(args, 'hashkv requires exactly one argument')
-    const { SnapshotDbFileReader, backupHash, EtcdDatabaseReader } =
+    const { SnapshotFileReader, backupHash, EtcdDatabase } =
       await import('../../snapshot/index.ts')
-    const file = await SnapshotDbFileReader.open(path)
+    const file = await SnapshotFileReader.open(path)
     try {
       const { hash, revision, compactRevision } = backupHash(
-        new EtcdDatabaseReader(file),
+        new EtcdDatabase(file),
         flags.rev,
       )
       const row = [hash, revision, compactRevision].map(String)

@@ -5,7 +5,7 @@ import { failureText } from '../failure.ts'
 import { bool } from '../args/flags.ts'
 import { readLease } from '../args/lease-id.ts'
 import { leaseView } from '../output/lease-view.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { leaseText } from '../output/view.ts'
 
 /** `lease keep-alive`: renews a lease until it expires or is revoked. */
@@ -46,7 +46,7 @@ export const keepAliveCommand = command('keep-alive', {
   },
 })
 
-function show(ctl: CtlCommandContext, answer: LeaseKeepAliveResponse): Promise<void> {
+function show(ctl: CommandContext, answer: LeaseKeepAliveResponse): Promise<void> {
   const line = `lease ${leaseText(answer.ID)} keepalived with TTL(${answer.TTL})`
   return ctl.show(leaseView(answer, line, ctl.globals.hex))
 }

@@ -7,7 +7,7 @@ import { rangeView } from './get.ts'
 import { bytesOf } from '../output/go-text.ts'
 import { withLease, type CtlKeptAliveLease } from '../with-lease.ts'
 import { runProgram } from '../run-program.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 
 const rangeMethod = method('etcdserverpb.KV', 'Range')
 /** EX_TEMPFAIL of sysexits.h, which few commands use themselves. */
@@ -51,7 +51,7 @@ export function claimName(given: string): string {
 
 /** Runs the program. Unlike etcdctl, it ends the program if the lock is lost. */
 async function runLocked(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   { client, lost: leaseLost }: CtlKeptAliveLease,
   program: readonly string[],
   { key, wonAt }: { readonly key: string; readonly wonAt: number },
@@ -81,7 +81,7 @@ async function runLocked(
 
 /** Prints the key of the held lock or leadership, then waits until it is released or lost. */
 export async function hold(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   session: CtlKeptAliveLease,
   key: string,
 ): Promise<void> {

@@ -11,7 +11,7 @@ import { badArguments, CtlError, onlyArgument } from '../ctl-error.ts'
 import { bool, int, text, uint, type CtlFlagValues } from '../args/flags.ts'
 import { openOther, OTHER_FLAGS } from '../other-cluster.ts'
 import { withoutDeadline } from '../first-call.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 
 /** The interval at which the number of written keys is printed. */
 const REPORT_MS = 30_000
@@ -49,7 +49,7 @@ export const makeMirrorCommand = command('make-mirror', {
 })
 
 async function mirror(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   source: Client,
   target: Client,
   flags: MakeMirrorFlags,
@@ -110,7 +110,7 @@ function mover({
 }
 
 async function report(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   written: () => number,
   signal: AbortSignal,
 ): Promise<void> {

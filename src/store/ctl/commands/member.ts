@@ -18,7 +18,7 @@ import { quote } from '../output/go-text.ts'
 import { readMember } from '../args/lease-id.ts'
 import { memberListView, membersJson } from '../output/member-view.ts'
 import { readPeerUrls } from '../args/peer-urls.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { wireView } from '../output/view.ts'
 
 const addMethod = method('etcdserverpb.Cluster', 'MemberAdd')
@@ -116,7 +116,7 @@ function noMemberText(given: string, members: readonly Member[]): string {
  * `--command-timeout` applies to each call and extends the wait; its default alone is too short.
  */
 async function changeWhenHealthy<Req, Res>(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   change: Method<Req, Res>,
   request: Encodable<Req>,
   says?: (text: string) => string,
@@ -141,10 +141,7 @@ async function changeWhenHealthy<Req, Res>(
 }
 
 /** Refuses a running member: it still has its data, and removal would stop it permanently. */
-async function refuseRunning(
-  ctl: CtlCommandContext,
-  { ID, clientURLs, name }: Member,
-): Promise<void> {
+async function refuseRunning(ctl: CommandContext, { ID, clientURLs, name }: Member): Promise<void> {
   const { client, urlOf } = await ctl.connection()
   const isRunning = async (url: string): Promise<boolean> => {
     const ways = { endpoint: urlOf(url), kind: 'read', timeoutMs: ANSWER_MS } as const
@@ -186,7 +183,7 @@ type MemberResponseTypeName =
 
 /** Prints the response to a membership change. `lines` is the simple format. */
 function showMembers<N extends MemberResponseTypeName>(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   name: N,
   reply: MessageTypes[N],
   lines: readonly string[],

@@ -16,7 +16,7 @@ import { badArguments, CtlError, interrupted } from '../ctl-error.ts'
 import { bool, text } from '../args/flags.ts'
 import { quote } from '../output/go-text.ts'
 import { showProgress } from '../output/progress.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 
 /** The interval for checking whether the target has caught up. */
 const LOOK_MS = 250
@@ -99,7 +99,7 @@ async function isDone(error: unknown, source: MigrationSource, target: Client): 
 }
 
 async function migrate(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   source: MigrationSource,
   target: Client,
   isCutOver: boolean,
@@ -181,7 +181,7 @@ async function lastWrite({ reached }: KeyMigration, source: MigrationSource): Pr
 }
 
 async function finish(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   { target }: KeyMigration,
   source: MigrationSource,
 ): Promise<void> {

@@ -11,7 +11,7 @@ import { flagName } from '../args/flags.ts'
 import { GLOBAL_FLAGS } from '../args/globals.ts'
 import type { CtlIo } from '../io.ts'
 import { openLines } from '../lines.ts'
-import { readLogin, type CtlCommandContext } from '../session.ts'
+import { readLogin, type CommandContext } from '../command-context.ts'
 import { splitWords } from '../args/words.ts'
 
 const HISTORY_LINES = 1000
@@ -43,7 +43,7 @@ export const shellCommand = command('shell', {
 })
 
 /** The global flags to repeat on every line. A missing password is prompted for once. */
-async function sharedFlags(ctl: CtlCommandContext, given: ReadonlySet<string>): Promise<string[]> {
+async function sharedFlags(ctl: CommandContext, given: ReadonlySet<string>): Promise<string[]> {
   const { globals, io } = ctl
   const login = await readLogin(io, globals)
   const known = login !== undefined && 'user' in login ? login : {}
@@ -59,7 +59,7 @@ async function sharedFlags(ctl: CtlCommandContext, given: ReadonlySet<string>): 
 type CtlShellLineRunner = (line: string, io: CtlIo) => Promise<number>
 
 async function converse(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   program: CtlCommandTree,
   run: CtlShellLineRunner,
 ): Promise<void> {

@@ -96,11 +96,11 @@ const statusCommand = command('status', {
 async function readStatus(
   path: string,
 ): Promise<EtcdSnapshotFileStatus & { readonly owner: BackupOwner | undefined }> {
-  const { SnapshotDbFileReader, backupStatus, EtcdDatabaseReader } =
+  const { SnapshotFileReader, backupStatus, EtcdDatabase } =
     await import('../../snapshot/index.ts')
-  const file = await SnapshotDbFileReader.open(path)
+  const file = await SnapshotFileReader.open(path)
   try {
-    const backup = new EtcdDatabaseReader(file)
+    const backup = new EtcdDatabase(file)
     return { ...backupStatus(backup), owner: backup.owner() }
   } finally {
     await file.close()

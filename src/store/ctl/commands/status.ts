@@ -17,7 +17,7 @@ import type { GoJsonObject } from '../output/go-json.ts'
 import { lineOf, raw, type CtlOutputLine } from '../output/line.ts'
 import { storeWords } from '../past/rewind-line.ts'
 import { shellWord } from '../past/shell-word.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import type { HealthFinding } from '../../../base/health/finding.ts'
 import { failsCheck, remedyLabel } from '../../../base/health/finding.ts'
 
@@ -101,7 +101,7 @@ export const statusCommand = command('status', {
 
 /** Fetches one member's status. Never rejects. */
 export async function askStatus(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   endpoint: string,
   options: RequestOptions = {},
 ): Promise<EndpointStatusReport> {
@@ -121,7 +121,7 @@ function byCluster(reports: readonly EndpointStatusReport[]): EndpointStatusRepo
 
 /** Runs the checks of `keelson status` that need no file of a member and no Kubernetes API. */
 async function checkEndpoints(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   reports: readonly EndpointStatusReport[],
   options: Pick<StoreCheckOptions, 'reachesAll' | 'storeFlags'>,
 ): Promise<EtcdClusterHealth> {

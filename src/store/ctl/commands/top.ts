@@ -7,8 +7,8 @@ import type { CtlIo } from '../io.ts'
 import { loadJson, loadScreen } from '../load/load-screen.ts'
 import { readLoad } from '../load/report.ts'
 import { goJson } from '../output/go-json.ts'
-import type { CtlCommandContext } from '../session.ts'
-import { CtlTopClusterSampler } from '../top-clusters.ts'
+import type { CommandContext } from '../command-context.ts'
+import { TopSampler } from '../top-sampler.ts'
 import { repaint } from '../output/top-screen.ts'
 
 // Lines are cut at the edge of the screen, not wrapped.
@@ -78,7 +78,7 @@ export const topCommand = command('top', {
 
 function membersView({ given, ctl }: TopInvocation): TopView {
   if (given.has('since')) throw badArguments('--since needs --clients or --prefixes')
-  const clusters = new CtlTopClusterSampler(ctl)
+  const clusters = new TopSampler(ctl)
   return { look: async () => [...(await clusters.look()), HINT], needsTwoSamples: true }
 }
 
@@ -106,7 +106,7 @@ function isUnavailable(error: unknown): error is ClientError {
 
 /** Retries while no endpoint responds, for up to `waitMs`. Any other failure is thrown at once. */
 async function takeFirstSample(
-  { io, deps: { clock } }: CtlCommandContext,
+  { io, deps: { clock } }: CommandContext,
   view: TopView,
   waitMs: number,
   signal: AbortSignal,

@@ -15,7 +15,7 @@ import { bytesOf, quote } from '../output/go-text.ts'
 import { openLines } from '../lines.ts'
 import { parse } from '../args/parse.ts'
 import { runProgram } from '../run-program.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { enumName } from '../output/view.ts'
 import { watchView } from '../output/watch-view.ts'
 import { splitWords } from '../args/words.ts'
@@ -58,7 +58,7 @@ export const watchCommand: CtlCommand = command('watch', {
 })
 
 /** Reads `watch ...` and `progress` commands from stdin. The watches run concurrently. */
-async function watchLines(ctl: CtlCommandContext): Promise<void> {
+async function watchLines(ctl: CommandContext): Promise<void> {
   const client = await ctl.client()
   const watches: Watch<WatchResponse>[] = []
   const lines = openLines(ctl.io)
@@ -118,7 +118,7 @@ function readWatch(
 
 /** Prints a watch's responses until it ends. The reason for a cancellation goes to stderr. */
 async function follow(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   watch: Watch<WatchResponse>,
   { program }: CtlWatchRequest,
 ): Promise<void> {
@@ -145,7 +145,7 @@ async function follow(
 }
 
 /** Warns if the watch has not started in time, because it otherwise retries silently forever. */
-function warnIfNotStarted(ctl: CtlCommandContext, watch: Watch<WatchResponse>): void {
+function warnIfNotStarted(ctl: CommandContext, watch: Watch<WatchResponse>): void {
   const timer = ctl.deps.clock.after(ctl.globals.commandTimeout, () => {
     ctl.io.warn('no endpoint has responded yet; still waiting\n')
     void ctl.explainSilence()
@@ -162,7 +162,7 @@ function cancelText({ compactRevision, cancelReason }: WatchResponse): string {
 }
 
 async function runForEach(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   { header, events }: WatchResponse,
   program: readonly string[],
 ): Promise<void> {

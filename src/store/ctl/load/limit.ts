@@ -6,7 +6,7 @@ import { command, commandGroup, type CtlCommand } from '../command.ts'
 import { badArguments, CtlError } from '../ctl-error.ts'
 import { failureText } from '../failure.ts'
 import type { CtlResponseView } from '../output/view.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import {
   BOUND_FLAGS,
   boundTexts,
@@ -91,13 +91,13 @@ export const limitCommand: CtlCommand = commandGroup(
 )
 
 /** An output format that fails must do so before the limits change. */
-function checkCall(verb: string, args: readonly string[], { globals }: CtlCommandContext): void {
+function checkCall(verb: string, args: readonly string[], { globals }: CommandContext): void {
   if (args.length > 0) throw badArguments(`limit ${verb} command accepts no arguments, only flags`)
   if (FORMATS.includes(globals.writeOut)) return
   throw new CtlError('badFeature', `${globals.writeOut} not supported as output format`)
 }
 
-async function readLimits(ctl: CtlCommandContext): Promise<Limits> {
+async function readLimits(ctl: CommandContext): Promise<Limits> {
   const client = await ctl.client()
   const stored = await client.call(getMethod, {}, { kind: 'read' }).catch(unlessUnimplemented)
   if (stored !== undefined) return stored
@@ -114,7 +114,7 @@ function limitsIn({ json }: Limits): readonly LoadLimit[] {
 
 /** Changes the limits by compare-and-swap, so that two operators do not undo each other. */
 async function swapLimits(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   change: (before: Limits) => readonly LoadLimit[],
 ): Promise<StoredLimits> {
   for (let swaps = 0; swaps < SWAPS_MAX; swaps++) {
@@ -132,11 +132,7 @@ async function swapLimits(
 }
 
 /** Says `done` only once every member has confirmed the change. */
-async function showChange(
-  ctl: CtlCommandContext,
-  stored: StoredLimits,
-  done: string,
-): Promise<void> {
+async function showChange(ctl: CommandContext, stored: StoredLimits, done: string): Promise<void> {
   const unconfirmed = await awaitMembers(ctl, stored).catch((error: unknown) => {
     const message = `the change is stored, but no member has confirmed it: ${failureText(error)}`
     throw new CtlError('failed', message, { cause: error })
@@ -164,7 +160,7 @@ async function showChange(
 
 /** Resolves with the members that have not confirmed the change in time. */
 async function awaitMembers(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   { revision }: StoredLimits,
 ): Promise<readonly MemberLoad[]> {
   const { clock } = ctl.deps

@@ -1,9 +1,9 @@
 import type { PastOptions } from '../../../client/index.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import type { FromBackupFlags } from './flags.ts'
 
 /** The options that reach the backups: those of `--from-backup`, or else the store's own. */
-export function backupOptions(flags: FromBackupFlags, ctl: CtlCommandContext): PastOptions {
+export function backupOptions(flags: FromBackupFlags, ctl: CommandContext): PastOptions {
   const { io } = ctl
   const told = new Set<string>()
   // A command may open the same backups several times.

@@ -3,7 +3,7 @@ import type { GetAtOptions, RangeOrder, RangeSortBy } from '../../../client/inde
 import { between } from '../../../client/index.ts'
 import type { Init, RangeRequest, RangeResponse } from '../../../proto/index.ts'
 import { quote } from '../output/go-text.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import { pastFailure } from './failure.ts'
 import type { FromBackupFlags } from './flags.ts'
 import { backupOptions } from './from-backup.ts'
@@ -15,7 +15,7 @@ const TARGETS: readonly RangeSortBy[] = ['key', 'version', 'createRevision', 'mo
 
 /** Answers the request of `get` as of a point in the past. */
 export async function getAt(
-  ctl: CtlCommandContext,
+  ctl: CommandContext,
   request: Init<RangeRequest>,
   flags: FromBackupFlags & { readonly at: string },
 ): Promise<RangeResponse> {

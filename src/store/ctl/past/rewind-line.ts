@@ -1,5 +1,5 @@
 import { flagName } from '../args/flags.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 import type { ChosenKeys, FromBackupFlags } from './flags.ts'
 import { shellWord } from './shell-word.ts'
 
@@ -19,7 +19,7 @@ const STORE_FLAGS = [
 
 /** The given flags that choose the store, so that a pasted command reaches no other. */
 export function storeWords(
-  { globals }: CtlCommandContext,
+  { globals }: CommandContext,
   given: ReadonlySet<string>,
 ): readonly string[] {
   const values = { ...globals, user: globals.user.replace(/:.*/s, '') }

@@ -1,7 +1,7 @@
 import { printable } from '../../../base/index.ts'
 import { CtlError } from '../ctl-error.ts'
 import { goJson, type GoJsonObject } from '../output/go-json.ts'
-import type { CtlCommandContext } from '../session.ts'
+import type { CommandContext } from '../command-context.ts'
 
 /** Output is written in pieces of about this many characters. */
 const PIECE_LENGTH = 64 * 1024
@@ -9,12 +9,12 @@ const PIECE_LENGTH = 64 * 1024
 /** Prints lines, or one JSON object with a list, that may be too long to hold in memory. */
 export class StreamPrinter {
   readonly isJson: boolean
-  readonly #ctl: CtlCommandContext
+  readonly #ctl: CommandContext
   #pending = ''
   #items = 0
 
   /** Throws CtlError for an output format other than `simple` and `json`. */
-  constructor(ctl: CtlCommandContext) {
+  constructor(ctl: CommandContext) {
     const { writeOut } = ctl.globals
     if (writeOut !== 'simple' && writeOut !== 'json') {
       throw new CtlError('badFeature', `${writeOut} not supported as output format`)

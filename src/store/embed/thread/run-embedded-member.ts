@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { assert, UsageError } from '../../../base/index.ts'
 import { superviseMember, type MemberStopRequest } from '../../process/supervise-member.ts'
-import { LiveSettingValue } from '../../../os/supervisor/index.ts'
+import { LiveValue } from '../../../os/supervisor/index.ts'
 import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from '../messages.ts'
 import { checkedSettingsOf } from './checked-settings.ts'
 import { lockDataDir } from './data-dir-lock.ts'
@@ -47,7 +47,7 @@ async function runUntil(
   for (const warning of warnings) log.warn(warning)
   const ending = await superviseMember(
     {
-      settings: new LiveSettingValue(checked),
+      settings: new LiveValue(checked),
       log,
       hostProgram: {
         serve: (member, api) => {

@@ -1,5 +1,5 @@
 import type { HardState, RaftStorageWrite } from '../../raft/core/index.ts'
-import type { RaftLogPosition, DurableRaftLog } from '../../raft/log/index.ts'
+import type { RaftLogPosition, DurableLog } from '../../raft/log/index.ts'
 import { endOf, isNewer, type VoteFile, type RaftVoteRecord } from './vote-file.ts'
 
 /**
@@ -7,7 +7,7 @@ import { endOf, isNewer, type VoteFile, type RaftVoteRecord } from './vote-file.
  * is written only for a new term, vote or snapshot, or if a leader shortens the log.
  */
 export async function appendToLog(
-  { raftLog, voteFile }: { readonly raftLog: DurableRaftLog; readonly voteFile: VoteFile },
+  { raftLog, voteFile }: { readonly raftLog: DurableLog; readonly voteFile: VoteFile },
   writes: readonly RaftStorageWrite[],
 ): Promise<void> {
   const hardState = writes.findLast((write) => write.hardState !== undefined)?.hardState
@@ -30,7 +30,7 @@ export async function appendToLog(
  * A position that the log reaches both before and after these writes: its current end, unless a
  * leader replaces that with entries of an earlier term.
  */
-function lowestEnd(raftLog: DurableRaftLog, writes: readonly RaftStorageWrite[]): RaftLogPosition {
+function lowestEnd(raftLog: DurableLog, writes: readonly RaftStorageWrite[]): RaftLogPosition {
   const end = endOf(raftLog)
   const last = writes.findLast(({ entries }) => entries.length > 0)?.entries.at(-1)
   return last !== undefined && isNewer(end, last) ? last : end

@@ -41,7 +41,7 @@ const PLENTY_BYTES = 2 * 1024 * MIB
  * compactions and their log entries. Other programs ignore that limit, so files hold that space.
  * The headroom is released as the disk fills, and the reserve only when a write has failed.
  */
-export class DiskSpaceTracker {
+export class DiskSpace {
   /** How many bytes must be freed before the disk is no longer low. */
   lacksBytes = 0
   /** Whether the disk is far from full. */

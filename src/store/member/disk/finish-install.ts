@@ -1,5 +1,5 @@
 import type { Log } from '../../../base/index.ts'
-import type { DurableRaftLog } from '../../raft/log/index.ts'
+import type { DurableLog } from '../../raft/log/index.ts'
 import { stateMeta, type OpenedStateMachine } from './state.ts'
 
 /**
@@ -8,7 +8,7 @@ import { stateMeta, type OpenedStateMachine } from './state.ts'
  */
 export async function finishInstall(
   state: OpenedStateMachine,
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
   log: Log,
 ): Promise<void> {
   const snapshot = stateMeta(state)
@@ -21,7 +21,7 @@ export async function finishInstall(
 /** Whether the state includes an entry that the log lacks, and so supersedes the whole log. */
 export function isAheadOfLog(
   { appliedIndex, appliedTerm }: OpenedStateMachine['machine'],
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
 ): boolean {
   const isTruncated = appliedIndex < raftLog.firstIndex() - 1
   return !isTruncated && raftLog.term(appliedIndex) !== appliedTerm

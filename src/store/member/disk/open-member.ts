@@ -1,11 +1,6 @@
 import { DiskError, KeelsonError, type MemberDataDisk } from '../../../base/index.ts'
 import type { SnapshotMeta } from '../../raft/core/index.ts'
-import {
-  DAMAGE_ADVICE,
-  damageText,
-  openRaftLog,
-  type DurableRaftLog,
-} from '../../raft/log/index.ts'
+import { DAMAGE_ADVICE, damageText, openRaftLog, type DurableLog } from '../../raft/log/index.ts'
 import type { DataDirIdentity } from './data-dir.ts'
 import { writeRebuildMarker } from './rebuild-marker.ts'
 import { finishInstall } from './finish-install.ts'
@@ -25,7 +20,7 @@ export const LOG_PATH = 'member/log'
 
 /** A member's open log and state. */
 export interface OpenedRaftLogAndState {
-  readonly raftLog: DurableRaftLog
+  readonly raftLog: DurableLog
   readonly state: OpenedStateMachine
 }
 
@@ -119,7 +114,7 @@ export function isMendable(error: unknown): error is KeelsonError {
  * vote file shows that the log has lost entries.
  */
 export async function reconcileWithVoteFile(
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
   voteRecord: RaftVoteRecord | undefined,
 ): Promise<void> {
   const { term, vote, commit } = raftLog.hardState()

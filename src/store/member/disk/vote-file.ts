@@ -5,7 +5,7 @@ import {
   type JsonRecord,
 } from '../../../base/index.ts'
 import { LostLogError } from '../../raft/core/index.ts'
-import type { RaftLogPosition, DurableRaftLog } from '../../raft/log/index.ts'
+import type { RaftLogPosition, DurableLog } from '../../raft/log/index.ts'
 import { writeRebuildMarker } from './rebuild-marker.ts'
 import { readChecksummed, checksummedLine } from './checksummed-file.ts'
 
@@ -61,12 +61,12 @@ export function isNewer(one: RaftLogPosition, other: RaftLogPosition): boolean {
  */
 export class VoteFile {
   readonly #disk: MemberDataDisk
-  readonly #raftLog: DurableRaftLog
+  readonly #raftLog: DurableLog
   #record: RaftVoteRecord
   #isBegun = false
 
   /** Starts from the log, which `openMember` has already reconciled with the file. */
-  constructor(disk: MemberDataDisk, raftLog: DurableRaftLog) {
+  constructor(disk: MemberDataDisk, raftLog: DurableLog) {
     this.#disk = disk
     this.#raftLog = raftLog
     const { term, vote, commit } = raftLog.hardState()
@@ -124,7 +124,7 @@ export class VoteFile {
 }
 
 /** The last entry of a log. */
-export function endOf(raftLog: DurableRaftLog): RaftLogPosition {
+export function endOf(raftLog: DurableLog): RaftLogPosition {
   const index = raftLog.lastIndex()
   return { index, term: raftLog.term(index) ?? 0 }
 }

@@ -10,7 +10,7 @@ import {
 } from '../../state/membership/index.ts'
 import { codec } from '../../../proto/index.ts'
 import { NOBODY, type Entry } from '../../raft/core/index.ts'
-import type { DurableRaftLog } from '../../raft/log/index.ts'
+import type { DurableLog } from '../../raft/log/index.ts'
 import { listenForCallers, type CallingMember } from '../../raft/transport/index.ts'
 import type { Founders } from './bootstrap-gate.ts'
 import type { DataDirIdentity } from '../disk/data-dir.ts'
@@ -46,7 +46,7 @@ export interface StartingMember {
 export async function bootstrapCluster(
   deps: MemberDeps,
   options: MemberOptions,
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
 ): Promise<StartingMember> {
   const initial = parseInitialCluster(options.initialCluster, options.name)
   const own = await resolveOwnMember(deps, initial, options)

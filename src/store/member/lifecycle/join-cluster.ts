@@ -5,7 +5,7 @@ import {
   refuseReturn,
 } from '../../state/membership/index.ts'
 import { NOBODY } from '../../raft/core/index.ts'
-import type { DurableRaftLog } from '../../raft/log/index.ts'
+import type { DurableLog } from '../../raft/log/index.ts'
 import type { PeerAddress } from '../../raft/transport/index.ts'
 import { writeIdentity, type DataDirIdentity } from '../disk/data-dir.ts'
 import { findCluster } from '../membership/find-cluster.ts'
@@ -25,7 +25,7 @@ const QUORUM_MS = 3_000
 export async function joinCluster(
   deps: MemberDeps,
   options: MemberOptions,
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
   callers: readonly PeerAddress[] = [],
 ): Promise<{ readonly identity: DataDirIdentity }> {
   const initial = parseInitialCluster(options.initialCluster, options.name)

@@ -1,6 +1,6 @@
 import { changeMembers, MembershipError, type MemberSet } from '../../state/membership/index.ts'
 import { codec } from '../../../proto/index.ts'
-import type { DurableRaftLog } from '../../raft/log/index.ts'
+import type { DurableLog } from '../../raft/log/index.ts'
 import { isAheadOfLog } from '../disk/finish-install.ts'
 import type { OpenedStateMachine } from '../disk/state.ts'
 
@@ -10,7 +10,7 @@ const contextCodec = codec('keelson.membership.ChangeContext')
 
 /** The current and removed members, assuming that the whole log is committed. */
 export function membersAtEnd(
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
   machine: OpenedStateMachine['machine'],
 ): MemberSet {
   const { appliedIndex, cluster } = machine

@@ -20,7 +20,7 @@ import { isDamage, LOG_PATH, openMember, type OpenedRaftLogAndState } from '../d
 import type { MemberOptions, MemberDeps } from '../options.ts'
 import { readVoteFile } from '../disk/vote-file.ts'
 import { rebuildMember } from '../repair/rebuild-member.ts'
-import { MemberStorage } from '../disk/storage.ts'
+import { MemberStorage } from '../disk/member-storage.ts'
 import { RunningMember } from '../running-member.ts'
 import { reportFlawedFiles, reportMissingVoteFile } from '../repair/small-files.ts'
 import { forceNewCluster, noteForced } from './force-new-cluster.ts'

@@ -1,5 +1,5 @@
 import type { LoadStep } from './history.ts'
-import type { LimitsInForce } from './ledger.ts'
+import type { LimitsInForce } from './load-ledger.ts'
 import type { LaggingWatchRow } from './watches.ts'
 
 /** The log's latest syncs. */

@@ -1,7 +1,7 @@
 import { ABOVE_ALL_KEYS, countKeys } from '../../state/mvcc/index.ts'
 import { ROOT } from '../../state/auth/index.ts'
 import type { Lessor } from '../../state/lease/index.ts'
-import type { LoadLedgerHost } from './ledger.ts'
+import type { LoadLedgerHost } from './load-ledger.ts'
 import { storedLimitsOf, type LimitedState } from './stored-limits.ts'
 
 type CurrentState = LimitedState & { readonly lessor: Lessor }

@@ -35,7 +35,7 @@ export interface RaftEntryApplierHost {
  * Applies committed entries in order, in slices of a few milliseconds so that a long backlog does
  * not keep heartbeats waiting.
  */
-export class RaftEntryApplier {
+export class Applier {
   /** Entries that took longer than the host's `slowMs`. */
   slow = 0
   readonly times = new ApplyTimes()

@@ -38,7 +38,7 @@ export interface RaftLeaderRpc<Request, Reply> {
  * Routes calls that only the leader can answer, because only it knows lease deadlines and follower
  * progress. Any member can make them. They are retried while leadership changes.
  */
-export class RaftLeaderRpcRouter {
+export class LeaderCalls {
   readonly #self: bigint
   readonly #isLeading: () => boolean
   readonly #transport: PeerTransport

@@ -5,7 +5,7 @@ import type { PeerTransport } from '../../raft/transport/index.ts'
  * Tracks followers that are sent a snapshot, until they have caught up. If the log after the
  * snapshot were truncated earlier, they would need another snapshot, and under load never finish.
  */
-export class RaftLogRetention {
+export class LogRetention {
   readonly #transport: Pick<PeerTransport, 'peers'>
   readonly #behind = new Set<MemberId>()
 

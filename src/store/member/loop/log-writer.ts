@@ -21,7 +21,7 @@ export interface RaftLogWriterHost {
  * Appends Raft's writes to the log with one batch in flight. Writes that arrive meanwhile join the
  * next batch (group commit).
  */
-export class RaftLogWriter {
+export class LogWriter {
   /** Durations of batches with entries or a snapshot. Other batches may not need a sync. */
   readonly syncs = new DurationHistogram(DISK_BUCKETS)
   readonly recentSyncs: RecentDurations = new RecentDurations()

@@ -27,7 +27,7 @@ export async function askInTime(
 }
 
 /** Named calls that any member answers, over the members' own connections. */
-export class RaftPeerRpcRouter {
+export class PeerCalls {
   readonly #transport: PeerTransport
   readonly #answers = new Map<string, RaftPeerRpcHandler>()
   readonly #onServed = new Map<string, (answer: RaftPeerRpcHandler) => void>()

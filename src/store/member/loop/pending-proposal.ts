@@ -1,4 +1,4 @@
-import { REQUEST_COST, SyncListenerPromise } from '../../../base/index.ts'
+import { REQUEST_COST, Later } from '../../../base/index.ts'
 import type { ApplyReply } from '../../state/apply/index.ts'
 import type { Caller } from '../api.ts'
 import type { LoadAccount } from '../load/accounts.ts'
@@ -7,7 +7,7 @@ import type { LoadAccount } from '../load/accounts.ts'
 const OPERATION_COST = REQUEST_COST / 4
 
 /** One request: both the proposal for Raft and the result that its caller waits for. */
-export class PendingProposal extends SyncListenerPromise<ApplyReply> {
+export class PendingProposal extends Later<ApplyReply> {
   readonly type = 'normal'
   /** Its position among all requests since the member started. */
   readonly sequence: number

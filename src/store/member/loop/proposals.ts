@@ -2,7 +2,7 @@ import type { ApplyOutcome, ApplyReply } from '../../state/apply/index.ts'
 import {
   EMPTY_BYTES,
   Fifo,
-  SyncListenerPromise,
+  Later,
   type Clock,
   type Random,
   type Timer,
@@ -10,7 +10,7 @@ import {
 import { MemberError, TOO_MANY_REQUESTS, type Caller } from '../api.ts'
 import type { LoadAccount } from '../load/accounts.ts'
 import { Measure } from '../load/counts.ts'
-import { CROWD, ProposalOverloadDetector } from './congestion.ts'
+import { CROWD, OverloadDetector } from './overload-detector.ts'
 import { PendingProposal } from './pending-proposal.ts'
 import { WriteGate } from './write-gate.ts'
 import type { WriteWindow } from './write-window.ts'
@@ -42,7 +42,7 @@ export interface ProposalLimits {
  * Ids count up from a random base, so pending requests are sorted by id. They nearly always finish
  * in that order, so the next one to finish is at or near the front.
  */
-export class RaftProposalTracker {
+export class Proposals {
   failed = 0
   readonly #clock: Clock
   readonly #limits: ProposalLimits
@@ -58,14 +58,14 @@ export class RaftProposalTracker {
   #queued = 0
   /** The bytes of the held and the queued requests. */
   #queueBytes = 0
-  readonly #congestion: ProposalOverloadDetector
+  readonly #congestion: OverloadDetector
   /** One timer for all requests: a timer each would cost more than the request. */
   #expiry: Timer | undefined
 
   constructor(clock: Clock, random: Random, limits: ProposalLimits, window: WriteWindow) {
     this.#clock = clock
     this.#limits = limits
-    this.#congestion = new ProposalOverloadDetector(limits.timeoutMs)
+    this.#congestion = new OverloadDetector(limits.timeoutMs)
     this.#idBefore = random.next64() >> 1n
     this.#window = window
     this.#gate = new WriteGate(this.#window)
@@ -124,13 +124,8 @@ export class RaftProposalTracker {
    * Queues an encoded request, which must carry the newest id. Settles with its apply result.
    * `operations` are those of a transaction.
    */
-  add(
-    data: Uint8Array,
-    caller: Caller,
-    account?: LoadAccount,
-    operations = 0,
-  ): SyncListenerPromise<ApplyReply> {
-    if (caller.aborted) return SyncListenerPromise.failed(cancelled())
+  add(data: Uint8Array, caller: Caller, account?: LoadAccount, operations = 0): Later<ApplyReply> {
+    if (caller.aborted) return Later.failed(cancelled())
     const request = this.#wait(data, caller, account, operations)
     this.#queueBytes += data.length
     if (account === undefined || this.#gate.offer(request, account.connection.path)) {
@@ -145,7 +140,7 @@ export class RaftProposalTracker {
   }
 
   /** Tracks a request with the newest id that the leader gave to Raft directly, in `term`. */
-  handed(data: Uint8Array, term: number): SyncListenerPromise<ApplyReply> {
+  handed(data: Uint8Array, term: number): Later<ApplyReply> {
     const request = this.#wait(data, { aborted: false }, undefined, 0)
     request.stage = 'proposed'
     request.proposedTerm = term
@@ -225,7 +220,7 @@ export class RaftProposalTracker {
     const sequence = Number(id - this.#idBefore)
     if (sequence < 1 || sequence > this.#sequence) return undefined
     const request = this.#find(sequence)
-    if (ProposalOverloadDetector.concerns(this.#pending)) {
+    if (OverloadDetector.concerns(this.#pending)) {
       // A light client's request has overtaken the queue, so the oldest one tells its length. A
       // request that has timed out is forgotten, but counts for the throughput.
       const oldest = request === undefined ? undefined : this.#waiting.at(0)

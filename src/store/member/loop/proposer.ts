@@ -1,28 +1,28 @@
 import type { ApplyReply } from '../../state/apply/index.ts'
-import { SyncListenerPromise } from '../../../base/index.ts'
+import { Later } from '../../../base/index.ts'
 import { MemberError, TOO_MANY_REQUESTS, type Caller, type ProposedRequest } from '../api.ts'
 import type { MemberContext } from '../context.ts'
 import { LIMITS } from '../limits.ts'
 import type { LoadAccount } from '../load/accounts.ts'
 import { Measure } from '../load/counts.ts'
-import type { LoadLedger } from '../load/ledger.ts'
+import type { LoadLedger } from '../load/load-ledger.ts'
 import { operationsOf, writtenBytesOf } from '../load/request-keys.ts'
 import type { Replication } from './replication.ts'
-import { RaftRequestEncoder } from './request-encoder.ts'
+import { RequestEncoder } from './request-encoder.ts'
 
 /** The check of space that a write must pass. */
 export interface StorageQuotaCheck {
   /** The refusal of a request for which there is no space; undefined admits it. */
-  refuse(request: ProposedRequest): SyncListenerPromise<ApplyReply> | undefined
+  refuse(request: ProposedRequest): Later<ApplyReply> | undefined
 }
 
 /** Admits write requests: checks limits, load, quota and size, then queues them for Raft. */
-export class RaftProposalAdmitter {
+export class Proposer {
   readonly #context: MemberContext
   readonly #replication: Replication
   readonly #quota: StorageQuotaCheck
   readonly #load: LoadLedger
-  readonly #encoder = new RaftRequestEncoder()
+  readonly #encoder = new RequestEncoder()
 
   constructor(
     context: MemberContext,
@@ -37,18 +37,18 @@ export class RaftProposalAdmitter {
   }
 
   /** See `Member.propose`. A request that is refused here is never applied. */
-  propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply> {
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
     try {
       const refusal = this.#replication.unavailable()
-      if (refusal !== undefined) return SyncListenerPromise.failed(refusal)
+      if (refusal !== undefined) return Later.failed(refusal)
       if (caller.peer === undefined) return this.#admit(request, caller, undefined)
       const account = isLimited(request)
         ? this.#load.admit(caller, request, writtenBytesOf(request))
         : this.#load.connectionOf(caller)
-      if (account === undefined) return SyncListenerPromise.failed(TOO_MANY_REQUESTS)
+      if (account === undefined) return Later.failed(TOO_MANY_REQUESTS)
       return this.#admit(request, caller, account)
     } catch (error) {
-      return SyncListenerPromise.failed(error)
+      return Later.failed(error)
     }
   }
 
@@ -56,7 +56,7 @@ export class RaftProposalAdmitter {
     request: ProposedRequest,
     caller: Caller,
     account: LoadAccount | undefined,
-  ): SyncListenerPromise<ApplyReply> {
+  ): Later<ApplyReply> {
     const { options, storage } = this.#context
     const { loop, proposals } = this.#replication
     const author = storage.machine.auth.enabled ? caller.author : undefined
@@ -64,11 +64,11 @@ export class RaftProposalAdmitter {
     if (loop.writer.stopped) {
       // Clients treat NOSPACE on Authenticate as fatal; Unavailable makes them try another member.
       const code = request.authenticate === undefined ? 'noSpace' : 'stopped'
-      return SyncListenerPromise.failed(new MemberError(code, 'the disk is full'))
+      return Later.failed(new MemberError(code, 'the disk is full'))
     }
     if (proposals.isCrowdedFor(account, loop.backlog > LIMITS.applyBacklogEntries)) {
       account?.add(Measure.refused, 1)
-      return SyncListenerPromise.failed(TOO_MANY_REQUESTS)
+      return Later.failed(TOO_MANY_REQUESTS)
     }
     const refused = this.#quota.refuse(request)
     if (refused !== undefined) return refused
@@ -76,7 +76,7 @@ export class RaftProposalAdmitter {
     // A move copies revisions that another etcd has committed, whatever their size.
     if (data.length > options.maxRequestBytes && request.move === undefined) {
       const text = `a request of ${data.length} bytes is too large`
-      return SyncListenerPromise.failed(new MemberError('requestTooLarge', text))
+      return Later.failed(new MemberError('requestTooLarge', text))
     }
     const applied = proposals.add(data, caller, account, operationsOf(request.txn))
     loop.schedule()

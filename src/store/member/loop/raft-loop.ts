@@ -12,17 +12,17 @@ import {
   type RaftStorageWrite,
 } from '../../raft/core/index.ts'
 import { MemberError } from '../api.ts'
-import { RaftEntryApplier } from './applier.ts'
+import { Applier } from './applier.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import { withEntryTime } from './entry-time.ts'
 import type { MemberMetrics } from '../metrics/member-metrics.ts'
 import { LIMITS } from '../limits.ts'
-import { RaftLogWriter } from './log-writer.ts'
+import { LogWriter } from './log-writer.ts'
 import type { MemberContext } from '../context.ts'
 import { appendToLog } from '../disk/append-to-log.ts'
-import type { RaftProposalTracker } from './proposals.ts'
-import type { LinearizableReadQueue } from './read-queue.ts'
-import type { RaftSnapshotTransfer } from './snapshot-transfer.ts'
+import type { Proposals } from './proposals.ts'
+import type { ReadQueue } from './read-queue.ts'
+import type { SnapshotTransfer } from './snapshot-transfer.ts'
 
 const contextCodec = codec('keelson.membership.ChangeContext')
 
@@ -36,9 +36,9 @@ type RaftLoopMetrics = Pick<
 export interface RaftLoopParts extends MemberContext {
   readonly raft: Raft
   readonly clusterClock: ClusterClock
-  readonly proposals: RaftProposalTracker
-  readonly reads: LinearizableReadQueue
-  readonly snapshots: Pick<RaftSnapshotTransfer, 'install' | 'send' | 'wanted'>
+  readonly proposals: Proposals
+  readonly reads: ReadQueue
+  readonly snapshots: Pick<SnapshotTransfer, 'install' | 'send' | 'wanted'>
 }
 
 /** What the loop reports to the rest of the member. */
@@ -60,8 +60,8 @@ export interface RaftLoopEvents {
  * schedules one turn. A turn hands all queued proposals and reads to Raft and performs its effects.
  */
 export class RaftLoop {
-  readonly writer: RaftLogWriter
-  readonly applier: RaftEntryApplier
+  readonly writer: LogWriter
+  readonly applier: Applier
   readonly #parts: RaftLoopParts
   readonly #events: RaftLoopEvents
   readonly #leaderListeners = new Set<(leader: bigint) => void>()
@@ -87,13 +87,13 @@ export class RaftLoop {
     this.#events = events
     this.#status = parts.raft.status()
     this.#appliedTerm = parts.storage.machine.appliedTerm
-    this.writer = new RaftLogWriter(parts.deps.clock, {
+    this.writer = new LogWriter(parts.deps.clock, {
       append: (writes) => appendToLog(parts.storage, writes),
       installSnapshot: (write) => parts.snapshots.install(write),
       persisted: (writes) => this.#persisted(writes),
       fatal: (error) => events.fatal(error),
     })
-    this.applier = new RaftEntryApplier(parts.deps, {
+    this.applier = new Applier(parts.deps, {
       slowMs: parts.options.warningApplyMs,
       applyNormal: (entry, request) =>
         parts.storage.machine.applyNormal(entry.index, entry.term, request),

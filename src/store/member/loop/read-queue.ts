@@ -1,10 +1,4 @@
-import {
-  Fifo,
-  SyncListenerPromise,
-  type Clock,
-  type Random,
-  type Timer,
-} from '../../../base/index.ts'
+import { Fifo, Later, type Clock, type Random, type Timer } from '../../../base/index.ts'
 import type { ReadState, ProposalRefusal } from '../../raft/core/index.ts'
 import { MemberError } from '../api.ts'
 import { LIMITS } from '../limits.ts'
@@ -14,7 +8,7 @@ interface LinearizableReadBatch {
   /** The arrival time and the deadline, on the monotonic clock. */
   readonly since: number
   readonly due: number
-  readonly readers: SyncListenerPromise<void>[]
+  readonly readers: Later<void>[]
 }
 
 /** Batches that wait for the same ReadIndex reply. */
@@ -43,7 +37,7 @@ const BATCH_MS = 10
  * index is applied here. An unanswered round is retried under a new id, so that a late reply to the
  * old id is ignored.
  */
-export class LinearizableReadQueue {
+export class ReadQueue {
   /** Reads that timed out. */
   failed = 0
   /** Rounds that were retried because no reply came in time. */
@@ -57,7 +51,7 @@ export class LinearizableReadQueue {
   #asked: ReadIndexRound[] = []
   #placed: { readonly index: number; readonly batches: readonly LinearizableReadBatch[] }[] = []
   /** Reads whose index is applied, and that wait for a slice to be released in. */
-  readonly #reached = new Fifo<SyncListenerPromise<void>>()
+  readonly #reached = new Fifo<Later<void>>()
   #nextReadId: number
   #expiry: Timer | undefined
 
@@ -75,7 +69,7 @@ export class LinearizableReadQueue {
   }
 
   /** Settles once local reads see every write that was acknowledged before this call. */
-  add(): SyncListenerPromise<void> {
+  add(): Later<void> {
     const now = this.#clock.now()
     let batch = this.#fresh.at(-1)
     if (batch === undefined || now - batch.since > BATCH_MS) {
@@ -83,7 +77,7 @@ export class LinearizableReadQueue {
       this.#fresh.push(batch)
       this.#expiry ??= this.#clock.after(this.#timeoutMs, () => this.#expire())
     }
-    const reader = new SyncListenerPromise<void>()
+    const reader = new Later<void>()
     batch.readers.push(reader)
     return reader
   }

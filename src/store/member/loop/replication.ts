@@ -1,20 +1,20 @@
-import { SyncListenerPromise, type DiskError } from '../../../base/index.ts'
+import { Later, type DiskError } from '../../../base/index.ts'
 import type { Raft } from '../../raft/core/index.ts'
 import { MemberError } from '../api.ts'
 import type { MemberContext } from '../context.ts'
 import { isNoSpace } from '../disk/disk-space.ts'
 import type { OpenedStateMachine } from '../disk/state.ts'
-import type { MemberRunState } from './run-state.ts'
+import type { RunState } from './run-state.ts'
 import { requestTimeoutMs } from '../limits.ts'
 import type { ClientMix } from '../load/client-mix.ts'
 import { RaftPeerMetricsTracker } from '../metrics/peer-counts.ts'
 import { ClusterClock } from './cluster-clock.ts'
-import { FullDiskHandler } from './full-disk.ts'
+import { FullDiskHandler } from './full-disk-handler.ts'
 import { LeaderHandover } from './leader-handover.ts'
-import { RaftProposalTracker } from './proposals.ts'
+import { Proposals } from './proposals.ts'
 import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts'
-import { LinearizableReadQueue } from './read-queue.ts'
-import { RaftSnapshotTransfer } from './snapshot-transfer.ts'
+import { ReadQueue } from './read-queue.ts'
+import { SnapshotTransfer } from './snapshot-transfer.ts'
 import { WriteWindow } from './write-window.ts'
 
 /** What replication reports to the rest of the member. */
@@ -33,20 +33,20 @@ export interface ReplicationEvents extends Omit<RaftLoopEvents, 'fatal'> {
  */
 export class Replication {
   readonly clusterClock: ClusterClock
-  readonly proposals: RaftProposalTracker
-  readonly reads: LinearizableReadQueue
+  readonly proposals: Proposals
+  readonly reads: ReadQueue
   readonly peerCounts: RaftPeerMetricsTracker
-  readonly snapshots: RaftSnapshotTransfer
+  readonly snapshots: SnapshotTransfer
   readonly loop: RaftLoop
   readonly handover: LeaderHandover
   readonly fullDisk: FullDiskHandler
-  readonly #runState: MemberRunState
+  readonly #runState: RunState
   readonly #events: ReplicationEvents
 
   constructor(
     context: MemberContext,
     raft: Raft,
-    runState: MemberRunState,
+    runState: RunState,
     events: ReplicationEvents,
     mix: Pick<ClientMix, 'isShared'>,
   ) {
@@ -55,19 +55,19 @@ export class Replication {
     this.#runState = runState
     this.#events = events
     this.clusterClock = new ClusterClock(deps.clock, transport)
-    this.proposals = new RaftProposalTracker(
+    this.proposals = new Proposals(
       deps.clock,
       deps.random,
       { timeoutMs, queueBytesMax: options.pendingBytesMax },
       new WriteWindow(deps.clock, options.writeWindow, () => mix.isShared),
     )
-    this.reads = new LinearizableReadQueue(deps.clock, deps.random, timeoutMs, {
+    this.reads = new ReadQueue(deps.clock, deps.random, timeoutMs, {
       readIndex: (readId) => raft.readIndex(readId),
       askSoon: () => this.loop.schedule(),
       applied: () => storage.machine.appliedIndex,
     })
     this.peerCounts = new RaftPeerMetricsTracker(transport)
-    this.snapshots = new RaftSnapshotTransfer(context, this.peerCounts, {
+    this.snapshots = new SnapshotTransfer(context, this.peerCounts, {
       step: (message) => this.loop.stepNow(message),
       report: (id, ok) => this.loop.tell((raft) => raft.reportSnapshot(id, ok)),
       swapped: (next) => this.#stateReceived(next),
@@ -95,9 +95,9 @@ export class Replication {
   }
 
   /** See `Member.linearizable`. */
-  linearizable(): SyncListenerPromise<void> {
+  linearizable(): Later<void> {
     const refusal = this.unavailable()
-    if (refusal !== undefined) return SyncListenerPromise.failed(refusal)
+    if (refusal !== undefined) return Later.failed(refusal)
     const read = this.reads.add()
     this.loop.schedule()
     return read

@@ -8,7 +8,7 @@ const requestCodec = codec('etcdserverpb.InternalRaftRequest')
  * Encodes requests through one reused object that has every field. The encoder reads forty fields,
  * and a new object of that shape would be the largest allocation of a put.
  */
-export class RaftRequestEncoder {
+export class RequestEncoder {
   readonly #header = { ...zeros['etcdserverpb.RequestHeader']() }
   readonly #whole = { ...zeros['etcdserverpb.InternalRaftRequest'](), header: this.#header }
 

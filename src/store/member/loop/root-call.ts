@@ -2,7 +2,7 @@ import { ROOT, type AuthStore, type RequestAuthor } from '../../state/auth/index
 import type { Caller } from '../api.ts'
 
 /** The caller of a request that the member itself makes with root permissions. */
-export class InternalRootCaller implements Caller {
+export class RootCaller implements Caller {
   readonly author: RequestAuthor
   readonly #signal: AbortSignal
 

@@ -1,7 +1,7 @@
 import { errorText } from '../../../base/index.ts'
 
 /** Whether a member is still running, and the first fault that it hit. */
-export class MemberRunState {
+export class RunState {
   /** Set by a fault as well as by a regular stop. */
   stopped = false
   failure: Error | undefined

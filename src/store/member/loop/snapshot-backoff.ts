@@ -7,7 +7,7 @@ const LONGEST_MS = 10_000
  * Backoff for resending a snapshot to a peer whose disk rejected it. Raft would retry on the next
  * heartbeat, and each attempt reads the whole state.
  */
-export class RaftSnapshotBackoff {
+export class SnapshotBackoff {
   readonly #lastMs = new Map<bigint, number>()
 
   /**

@@ -6,10 +6,10 @@ import type { PeerTransport } from '../../raft/transport/index.ts'
 import { SNAPSHOT_BUCKETS } from '../metrics/buckets.ts'
 import { isNoSpace } from '../disk/disk-space.ts'
 import type { MemberContext } from '../context.ts'
-import type { MemberStorage } from '../disk/storage.ts'
+import type { MemberStorage } from '../disk/member-storage.ts'
 import type { MemberDeps } from '../options.ts'
 import type { RaftPeerMetricsTracker } from '../metrics/peer-counts.ts'
-import { RaftSnapshotBackoff } from './snapshot-backoff.ts'
+import { SnapshotBackoff } from './snapshot-backoff.ts'
 import { packRecords } from '../disk/snapshot-chunks.ts'
 import { makeCurrent, nextStatePath, type OpenedStateMachine } from '../disk/state.ts'
 import { discardState, SnapshotRefused, receiveState } from '../disk/receive-state.ts'
@@ -32,7 +32,7 @@ export interface RaftSnapshotTransferHost {
  *
  * Writes continue at both ends meanwhile. The state sent may be newer than the one Raft named.
  */
-export class RaftSnapshotTransfer {
+export class SnapshotTransfer {
   /** The time to receive, store and load each snapshot. */
   readonly received = new DurationHistogram(SNAPSHOT_BUCKETS)
   readonly #deps: MemberDeps
@@ -41,7 +41,7 @@ export class RaftSnapshotTransfer {
   readonly #counts: RaftPeerMetricsTracker
   readonly #host: RaftSnapshotTransferHost
   readonly #sending = new Map<bigint, Promise<void>>()
-  readonly #pauses = new RaftSnapshotBackoff()
+  readonly #pauses = new SnapshotBackoff()
   #sends = new AbortController()
   #stopped = false
   #receiving: Promise<void> | undefined

@@ -1,11 +1,11 @@
-import { EMPTY_BYTES, SyncListenerPromise, tell } from '../../../base/index.ts'
+import { EMPTY_BYTES, Later, tell } from '../../../base/index.ts'
 import type { Init, TxnRequest } from '../../../proto/index.ts'
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { MvccError } from '../../state/mvcc/index.ts'
 import type { Caller, ProposedRequest } from '../api.ts'
 import type { MemberContext } from '../context.ts'
-import { askInTime, isUnknownCall, type RaftPeerRpcRouter } from './peer-calls.ts'
-import type { RaftProposalAdmitter } from './proposer.ts'
+import { askInTime, isUnknownCall, type PeerCalls } from './peer-calls.ts'
+import type { Proposer } from './proposer.ts'
 
 const ASK = 'member/wide-txns'
 /** In a smaller store, 128 ranges over all keys stay below the limit. */
@@ -30,17 +30,17 @@ function hasEnd(span: { readonly rangeEnd?: Uint8Array | undefined } | undefined
  * proposed again with a mark, once every member has said that it knows the mark. For a member that
  * is down, the answer from its last connection counts, and the entry then leaves the log at once.
  */
-export class WideTxnProposer {
+export class WideTxns {
   readonly #context: MemberContext
-  readonly #proposer: RaftProposalAdmitter
-  readonly #peerCalls: RaftPeerRpcRouter
+  readonly #proposer: Proposer
+  readonly #peerCalls: PeerCalls
   /** For each peer, the connection on which it was last asked, and whether it knows the mark. */
   readonly #answers = new Map<bigint, { upSince: number; knowsMark: Promise<boolean> }>()
 
   constructor(
     context: MemberContext,
-    proposer: RaftProposalAdmitter,
-    peerCalls: RaftPeerRpcRouter,
+    proposer: Proposer,
+    peerCalls: PeerCalls,
   ) {
     this.#context = context
     this.#proposer = proposer
@@ -62,8 +62,8 @@ export class WideTxnProposer {
     }
   }
 
-  propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply> {
-    const outcome = new SyncListenerPromise<ApplyReply>()
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
+    const outcome = new Later<ApplyReply>()
     const onValue = (reply: ApplyReply): void => outcome.settle(reply)
     const fail = (error: unknown): void => outcome.fail(error)
     const onError = (error: unknown): void => {

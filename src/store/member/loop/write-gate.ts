@@ -1,5 +1,5 @@
 import { FairQueue, type ClientPath } from '../../../base/index.ts'
-import { LARGE_REQUEST_BYTES } from '../load/ledger.ts'
+import { LARGE_REQUEST_BYTES } from '../load/load-ledger.ts'
 import type { PendingProposal } from './pending-proposal.ts'
 import type { WriteWindow } from './write-window.ts'
 

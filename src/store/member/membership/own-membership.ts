@@ -4,8 +4,8 @@ import { codec } from '../../../proto/index.ts'
 import type { PeerIntroduction } from '../../raft/transport/index.ts'
 import type { MembersChanged, MembershipRequest } from '../api.ts'
 import { stateMeta } from '../disk/state.ts'
-import { LearnerPromoter } from './promoter.ts'
-import { MembershipChanger, type MembershipChangerHost } from './reconfigurer.ts'
+import { LearnerPromoter } from './learner-promoter.ts'
+import { Reconfigurer, type MembershipChangerHost } from './reconfigurer.ts'
 
 /** How long a removed member keeps running, so that replies in flight are delivered. */
 const LEAVE_MS = 500
@@ -22,19 +22,19 @@ export interface MembershipManagerHost extends MembershipChangerHost {
  * This member's view of the cluster: it maintains the peer list, answers peers' questions, makes
  * membership changes as leader, and stops the member when it is removed.
  */
-export class MembershipManager {
+export class OwnMembership {
   /** Whether this member was added as a learner. Cached, because every call checks it. */
   learner = false
   /** Whether the member has stopped. */
   stopped = false
   readonly #host: MembershipManagerHost
-  readonly #reconfigurer: MembershipChanger
+  readonly #reconfigurer: Reconfigurer
   readonly #promoter: LearnerPromoter
   #leaving = false
 
   constructor(host: MembershipManagerHost) {
     this.#host = host
-    this.#reconfigurer = new MembershipChanger(host)
+    this.#reconfigurer = new Reconfigurer(host)
     this.#promoter = new LearnerPromoter({ ...host, loop: host.replication.loop }, (id) =>
       this.#reconfigurer.promote(id),
     )

@@ -11,7 +11,7 @@ import type { Encodable } from '../../../proto/index.ts'
 import type { ProposalRefusal } from '../../raft/core/index.ts'
 import { decodeConfChange, encodeConfChange } from '../../raft/log/index.ts'
 import { MemberError, type MembersChanged, type MembershipRequest } from '../api.ts'
-import type { RaftLeaderRpcRouter, RaftLeaderRpc } from '../loop/leader-calls.ts'
+import type { LeaderCalls, RaftLeaderRpc } from '../loop/leader-calls.ts'
 import type { MemberContext } from '../context.ts'
 import type { MemberDeps } from '../options.ts'
 import type { Replication } from '../loop/replication.ts'
@@ -26,14 +26,14 @@ interface MembershipChange {
 
 export interface MembershipChangerHost extends MemberContext {
   readonly replication: Replication
-  readonly leaderCalls: RaftLeaderRpcRouter
+  readonly leaderCalls: LeaderCalls
 }
 
 /**
  * Membership changes, which any member accepts. The leader makes them one at a time, because only
  * it knows each member's connectivity and progress.
  */
-export class MembershipChanger {
+export class Reconfigurer {
   readonly #host: MembershipChangerHost
   readonly #question: RaftLeaderRpc<MembershipChange, MemberListResponse> = {
     name: 'member/change',

@@ -44,7 +44,7 @@ export interface MemberMetrics {
   readonly prefixes: readonly PrefixUsage[]
 }
 
-/** The key space, and the operations it served (`MvccOperationCounts` of mvcc). */
+/** The key space, and the operations it served (`OperationCounts` of mvcc). */
 export interface MvccStoreMetrics {
   readonly keys: number
   readonly revision: number

@@ -11,7 +11,7 @@ import {
 import { MembershipError, parseInitialCluster } from '../../state/membership/index.ts'
 import { AlarmAction } from '../../../proto/index.ts'
 import { NOBODY, type MemberId, type Message, type SnapshotMeta } from '../../raft/core/index.ts'
-import { damageText, openRaftLog, type DurableRaftLog } from '../../raft/log/index.ts'
+import { damageText, openRaftLog, type DurableLog } from '../../raft/log/index.ts'
 import {
   createPeerTransport,
   type ForeignMember,
@@ -31,9 +31,9 @@ import { findCluster } from '../membership/find-cluster.ts'
 import { forgetCut, lossOfLoneMember, readCut } from '../disk/cut-marker.ts'
 import { isDamage, reconcileWithVoteFile, LOG_PATH, openMember } from '../disk/open-member.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
-import type { MembershipManager } from '../membership/own-membership.ts'
+import type { OwnMembership } from '../membership/own-membership.ts'
 import { endOf, isNewer, type RaftVoteRecord } from '../disk/vote-file.ts'
-import type { RaftSnapshotTransfer } from '../loop/snapshot-transfer.ts'
+import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import { freeStatePath, makeCurrent, type OpenedStateMachine } from '../disk/state.ts'
 import { discardState, SnapshotRefused, receiveState } from '../disk/receive-state.ts'
 
@@ -135,7 +135,7 @@ export async function rebuildMember(
 /** What the remains of a member still say of the entries that it knew to be committed. */
 async function historiesLeft(
   disk: MemberDataDisk,
-  raftLog: DurableRaftLog | undefined,
+  raftLog: DurableLog | undefined,
   voteRecord: RaftVoteRecord | undefined,
 ): Promise<readonly TermHistory[]> {
   const commit = raftLog?.hardState().commit ?? 0
@@ -218,7 +218,7 @@ async function askAll(
 async function openWholeLog(
   disk: MemberDataDisk,
   voteRecord: RaftVoteRecord | undefined,
-): Promise<DurableRaftLog | undefined> {
+): Promise<DurableLog | undefined> {
   let store: OrderedKeyValueDb | undefined
   try {
     store = await disk.open('log')
@@ -243,7 +243,7 @@ function stateToCome(voteRecord: RaftVoteRecord | undefined): RebuildSnapshotCri
 }
 
 /** Accepts a state that the log continues from, or that is newer than the whole log. */
-function stateBefore(raftLog: DurableRaftLog): RebuildSnapshotCriteria {
+function stateBefore(raftLog: DurableLog): RebuildSnapshotCriteria {
   const { term } = raftLog.hardState()
   const committed = Math.max(raftLog.hardState().commit, raftLog.firstIndex() - 1)
   const takes = (state: SnapshotMeta): boolean =>
@@ -433,9 +433,9 @@ function silent(): MemberError {
 /** The member that serves a rebuild request. */
 export interface RebuildDonorMember {
   readonly identity: { readonly id: MemberId }
-  readonly snapshots: Pick<RaftSnapshotTransfer, 'give'>
+  readonly snapshots: Pick<SnapshotTransfer, 'give'>
   snapshotMeta(): SnapshotMeta
-  readonly membership: Pick<MembershipManager, 'isMember'>
+  readonly membership: Pick<OwnMembership, 'isMember'>
   propose(request: ProposedRequest, caller: Caller): PromiseLike<unknown>
 }
 

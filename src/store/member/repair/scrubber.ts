@@ -9,7 +9,7 @@ import {
   type Log,
   type LogFields,
 } from '../../../base/index.ts'
-import { damageText, type DurableRaftLog } from '../../raft/log/index.ts'
+import { damageText, type DurableLog } from '../../raft/log/index.ts'
 import { flawsOf } from '../disk/checksummed-file.ts'
 import { isDamage } from '../disk/open-member.ts'
 import type { MemberDeps } from '../options.ts'
@@ -32,7 +32,7 @@ const MENDED = 'found damage in a file, and rewrote it'
 
 export interface DiskScrubberHost {
   state(): OpenedStateMachine
-  readonly raftLog: DurableRaftLog
+  readonly raftLog: DurableLog
   readonly smallFiles: readonly RewritableMetadataFile[]
   /** Whether the other members have a quorum without this one. */
   isSpare(): Promise<boolean>
@@ -47,7 +47,7 @@ export interface DiskScrubberHost {
  * is rewritten. Any other damage stops the member, and its next start repairs it. A member that is
  * needed for quorum logs the damage and keeps running.
  */
-export class DiskScrubber {
+export class Scrubber {
   /** The last damage that the member runs on with, until a whole pass finds none. */
   damage: { readonly text: string } | undefined
   readonly #clock: MemberDeps['clock']

@@ -1,5 +1,5 @@
 import type { MemberDataDisk, Log } from '../../../base/index.ts'
-import type { DurableRaftLog } from '../../raft/log/index.ts'
+import type { DurableLog } from '../../raft/log/index.ts'
 import type { MemberContext } from '../context.ts'
 import { IDENTITY, writeIdentity } from '../disk/data-dir.ts'
 import { copiesOf, flawsOf, type DamagedDataDirFile } from '../disk/checksummed-file.ts'
@@ -55,7 +55,7 @@ export async function reportFlawedFiles({ disk, log, onDamage }: MemberDeps): Pr
 export async function reportMissingVoteFile(
   disk: MemberDataDisk,
   log: Log,
-  raftLog: DurableRaftLog,
+  raftLog: DurableLog,
 ): Promise<void> {
   const isUnused = raftLog.firstIndex() > raftLog.lastIndex() && raftLog.hardState().vote === 0n
   if (endOf(raftLog).term < 2 || isUnused || (await disk.exists(VOTE_FILE))) return

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from '../../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import type { ClientMix } from '../load/client-mix.ts'
-import { askInTime, type RaftPeerRpcRouter } from '../loop/peer-calls.ts'
+import { askInTime, type PeerCalls } from '../loop/peer-calls.ts'
 import type { Replication } from '../loop/replication.ts'
 
 const PAUSE_CALL = 'load/pause'
@@ -18,7 +18,7 @@ const PAUSE_MS = 20
 export class FloodBrake {
   readonly #context: MemberContext
   readonly #replication: Replication
-  readonly #peerCalls: RaftPeerRpcRouter
+  readonly #peerCalls: PeerCalls
   readonly #mix: ClientMix
   /** The peers that have yet to answer. */
   readonly #asked = new Set<bigint>()
@@ -28,7 +28,7 @@ export class FloodBrake {
   constructor(
     context: MemberContext,
     replication: Replication,
-    peerCalls: RaftPeerRpcRouter,
+    peerCalls: PeerCalls,
     mix: ClientMix,
   ) {
     this.#context = context

@@ -4,17 +4,17 @@ import { CompactionTimes } from '../metrics/compaction-times.ts'
 import { DISK_BUCKETS } from '../metrics/buckets.ts'
 import type { MemberMetrics } from '../metrics/member-metrics.ts'
 import { LIMITS } from '../limits.ts'
-import { CutLogRepairTracker } from '../repair/log-cut.ts'
+import { CutLogRepair } from '../repair/cut-log-repair.ts'
 import { forgetCut } from '../disk/cut-marker.ts'
-import { RaftLogRetention } from '../loop/log-retention.ts'
+import { LogRetention } from '../loop/log-retention.ts'
 import { isDamage } from '../disk/open-member.ts'
 import { hasQuorumWithout } from '../membership/find-cluster.ts'
 import type { MemberContext } from '../context.ts'
-import type { MemberStorage } from '../disk/storage.ts'
+import type { MemberStorage } from '../disk/member-storage.ts'
 import type { Replication } from '../loop/replication.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
 import { warmUp } from './warm-up.ts'
-import { DiskScrubber } from '../repair/scrubber.ts'
+import { Scrubber } from '../repair/scrubber.ts'
 import { smallFiles } from '../repair/small-files.ts'
 import { FLUSH_BYTES } from '../disk/batching-backend.ts'
 
@@ -50,7 +50,7 @@ interface CompactionWaiter {
  * The background work on a member's storage, done in slices: flushing the state, truncating the
  * log, removing compacted history, and scrubbing.
  */
-export class StorageHousekeeper {
+export class Housekeeper {
   /** The durations of flushes. */
   readonly #commits = new DurationHistogram(DISK_BUCKETS)
   /** The durations of synced flushes before a log truncation, where etcd saves a snapshot. */
@@ -60,11 +60,11 @@ export class StorageHousekeeper {
   readonly #options: MemberOptions
   readonly #storage: MemberStorage
   readonly #replication: Replication
-  readonly #retention: RaftLogRetention
+  readonly #retention: LogRetention
   readonly #isDiskAmple: () => boolean
   readonly #compactionWaiters = new Set<CompactionWaiter>()
-  readonly #scrubber: DiskScrubber
-  readonly #cut: CutLogRepairTracker
+  readonly #scrubber: Scrubber
+  readonly #cut: CutLogRepair
   #flushTimer: Timer | undefined
   #quietTimer: Timer | undefined
   #work: Promise<void> = Promise.resolve()
@@ -83,13 +83,13 @@ export class StorageHousekeeper {
     const { identityKeeper, options, storage, transport, deps } = context
     this.#deps = deps
     this.#compactions = new CompactionTimes(deps.clock)
-    this.#cut = new CutLogRepairTracker(deps)
+    this.#cut = new CutLogRepair(deps)
     this.#options = options
     this.#storage = storage
     this.#replication = replication
     this.#isDiskAmple = isDiskAmple
-    this.#retention = new RaftLogRetention(transport)
-    this.#scrubber = new DiskScrubber(deps, {
+    this.#retention = new LogRetention(transport)
+    this.#scrubber = new Scrubber(deps, {
       raftLog: storage.raftLog,
       smallFiles: smallFiles(context, () => replication.snapshots.rewriteCurrent()),
       state: () => storage.state,

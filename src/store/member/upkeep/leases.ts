@@ -1,9 +1,4 @@
-import {
-  latin1ToBytes,
-  NetworkError,
-  TimeSliceScheduler,
-  type SyncListenerPromise,
-} from '../../../base/index.ts'
+import { latin1ToBytes, NetworkError, TimeSlicer, type Later } from '../../../base/index.ts'
 import {
   codec,
   type Encodable,
@@ -18,8 +13,8 @@ import type { ApplyReply } from '../../state/apply/index.ts'
 import { LeaseError } from '../../state/lease/index.ts'
 import type { Caller, Member } from '../api.ts'
 import type { MemberContext } from '../context.ts'
-import { notLeading, type RaftLeaderRpcRouter, type RaftLeaderRpc } from '../loop/leader-calls.ts'
-import { BACKGROUND_CALLER, InternalRootCaller } from '../loop/root-call.ts'
+import { notLeading, type LeaderCalls, type RaftLeaderRpc } from '../loop/leader-calls.ts'
+import { BACKGROUND_CALLER, RootCaller } from '../loop/root-call.ts'
 import { LeaseExpiry } from './lease-expiry.ts'
 
 /** How many keys of a lease are listed before yielding to the event loop. */
@@ -35,8 +30,8 @@ export class Leases {
   readonly expiry: LeaseExpiry
   readonly #context: MemberContext
   readonly #member: LeaseTtlServiceHost
-  readonly #leaderCalls: RaftLeaderRpcRouter
-  readonly #turns: TimeSliceScheduler
+  readonly #leaderCalls: LeaderCalls
+  readonly #turns: TimeSlicer
 
   readonly #renewal: RaftLeaderRpc<LeaseKeepAliveRequest, LeaseKeepAliveResponse> = {
     name: 'lease/renew',
@@ -55,16 +50,12 @@ export class Leases {
     answer: (request) => this.#answerTimeToLive(request),
   }
 
-  constructor(
-    context: MemberContext,
-    member: LeaseTtlServiceHost,
-    leaderCalls: RaftLeaderRpcRouter,
-  ) {
+  constructor(context: MemberContext, member: LeaseTtlServiceHost, leaderCalls: LeaderCalls) {
     const { options, storage, deps } = context
     this.#context = context
     this.#member = member
     this.#leaderCalls = leaderCalls
-    this.#turns = new TimeSliceScheduler(deps.clock)
+    this.#turns = new TimeSlicer(deps.clock)
     this.expiry = new LeaseExpiry(deps.clock, deps.log, {
       lessor: () => storage.machine.lessor,
       isHeld: () => storage.machine.move.isUnderWay,
@@ -72,7 +63,7 @@ export class Leases {
       revoke: async (ID, signal) => {
         await member.propose(
           { leaseRevoke: { ID }, expiry: {} },
-          new InternalRootCaller(signal, storage.machine.auth),
+          new RootCaller(signal, storage.machine.auth),
         )
       },
       checkpoint: options.leaseCheckpoint
@@ -103,16 +94,13 @@ export class Leases {
   }
 
   /** Replicates the remaining TTLs of leases for the next leader; 0 means the full TTL. */
-  #checkpoint(
-    checkpoints: readonly Init<LeaseCheckpoint>[],
-    caller: Caller,
-  ): SyncListenerPromise<ApplyReply> {
+  #checkpoint(checkpoints: readonly Init<LeaseCheckpoint>[], caller: Caller): Later<ApplyReply> {
     return this.#member.propose({ leaseCheckpoint: { checkpoints } }, caller)
   }
 
   #answerRenewal(
     ID: bigint,
-  ): Encodable<LeaseKeepAliveResponse> | SyncListenerPromise<Encodable<LeaseKeepAliveResponse>> {
+  ): Encodable<LeaseKeepAliveResponse> | Later<Encodable<LeaseKeepAliveResponse>> {
     const { storage, deps } = this.#context
     const term = this.#member.term()
     const { checkpointed, ttl: TTL } = storage.machine.lessor.renew(ID, deps.clock.now())

@@ -5,35 +5,35 @@ import {
   sleep,
   ThrottledLog,
   TIMER_MS_MAX,
-  type SyncListenerPromise,
+  type Later,
 } from '../../../base/index.ts'
 import type { HistoryHash } from '../../state/mvcc/index.ts'
 import { AlarmAction, AlarmType } from '../../../proto/index.ts'
 import type { Caller, MemberMaintenance, ProposedRequest } from '../api.ts'
-import { AutoCompactor } from './auto-compaction.ts'
+import { AutoCompactor } from './auto-compactor.ts'
 import { CorruptionCheck } from '../repair/corruption-check.ts'
-import { LowDiskSpacePolicy } from './cluster-space.ts'
+import { LowSpacePolicy } from './low-space-policy.ts'
 import { writeRebuildMarker } from '../disk/rebuild-marker.ts'
 import { hashHistory, hashState } from '../repair/hashes.ts'
-import type { StorageHousekeeper } from './housekeeper.ts'
+import type { Housekeeper } from './housekeeper.ts'
 import { LIMITS } from '../limits.ts'
 import { mayHaveKey, storedLimitsOf } from '../load/stored-limits.ts'
 import type { MemberContext } from '../context.ts'
-import { BACKGROUND_CALLER, InternalRootCaller } from '../loop/root-call.ts'
+import { BACKGROUND_CALLER, RootCaller } from '../loop/root-call.ts'
 import type { MemberOptions, MemberDeps } from '../options.ts'
 import { PeriodicTask } from './periodic-task.ts'
-import { BackendQuota } from './quota.ts'
-import type { RaftSnapshotTransfer } from '../loop/snapshot-transfer.ts'
+import { BackendQuota } from './backend-quota.ts'
+import type { SnapshotTransfer } from '../loop/snapshot-transfer.ts'
 import { DivergenceCheck } from '../repair/divergence-check.ts'
 
 /** What upkeep needs from its member. */
 export interface MemberUpkeepHost {
   /** Whether the member is the leader and tracks lease deadlines. */
   readonly leading: boolean
-  readonly snapshots: Pick<RaftSnapshotTransfer, 'awaited'>
+  readonly snapshots: Pick<SnapshotTransfer, 'awaited'>
   time(): number
-  linearizable(): SyncListenerPromise<void>
-  propose(request: ProposedRequest, caller: Caller): SyncListenerPromise<ApplyReply>
+  linearizable(): Later<void>
+  propose(request: ProposedRequest, caller: Caller): Later<ApplyReply>
   resign(): Promise<void>
   fail(error: Error): void
 }
@@ -52,14 +52,14 @@ const WORTH_FREEING_BYTES = 4 * 1024 * 1024
  * A member's periodic duties to the cluster. It publishes the member's attributes, enforces the
  * quota, compacts history, compares the members' data and maintains the cluster version.
  */
-export class MemberUpkeepTasks implements MemberMaintenance {
+export class Upkeep implements MemberMaintenance {
   readonly quota: BackendQuota
-  readonly space: LowDiskSpacePolicy
+  readonly space: LowSpacePolicy
   readonly #deps: MemberDeps
   readonly #options: MemberOptions
   readonly #member: MemberUpkeepHost
   readonly #context: MemberContext
-  readonly #keeper: StorageHousekeeper
+  readonly #keeper: Housekeeper
   readonly #compactor: AutoCompactor | undefined
   readonly #check: CorruptionCheck
   readonly #divergence: DivergenceCheck
@@ -74,7 +74,7 @@ export class MemberUpkeepTasks implements MemberMaintenance {
   #defragmenting: Promise<void> | undefined
   #stopped = false
 
-  constructor(context: MemberContext, member: MemberUpkeepHost, keeper: StorageHousekeeper) {
+  constructor(context: MemberContext, member: MemberUpkeepHost, keeper: Housekeeper) {
     const { identity, options, transport, deps } = context
     const { clock, log } = deps
     this.#deps = deps
@@ -84,7 +84,7 @@ export class MemberUpkeepTasks implements MemberMaintenance {
     this.#keeper = keeper
     const self = identity.id
     const propose = (request: ProposedRequest) => member.propose(request, BACKGROUND_CALLER)
-    this.space = new LowDiskSpacePolicy(context)
+    this.space = new LowSpacePolicy(context)
     this.quota = new BackendQuota(options, self, deps, {
       machine: () => this.#machine,
       leading: () => member.leading,
@@ -267,10 +267,7 @@ export class MemberUpkeepTasks implements MemberMaintenance {
     if (!this.#member.leading || state.storeIdentity === undefined || !mayHaveKey(state)) return
     if (transport.peers().some(({ upSince }) => upSince === undefined)) return
     const limitsSet = storedLimitsOf(state) ?? {}
-    await this.#member.propose(
-      { limitsSet },
-      new InternalRootCaller(new AbortController().signal, auth),
-    )
+    await this.#member.propose({ limitsSet }, new RootCaller(new AbortController().signal, auth))
   }
 
   /** Without peers, alarms or a disk that may soon be full, only a write gives upkeep work. */

@@ -1,5 +1,5 @@
 import { createStateMachine } from '../../state/apply/index.ts'
-import { latin1ToBytes, TimeSliceScheduler, type Clock } from '../../../base/index.ts'
+import { latin1ToBytes, TimeSlicer, type Clock } from '../../../base/index.ts'
 import { codec, type Init, type InternalRaftRequest } from '../../../proto/index.ts'
 import { BatchingBackend } from '../disk/batching-backend.ts'
 
@@ -17,7 +17,7 @@ const ID = 1n
  * rarely that the first revocation blocked other requests twice as long as later ones.
  */
 export async function warmUp(clock: Pick<Clock, 'defer' | 'now'>): Promise<void> {
-  const turns = new TimeSliceScheduler(clock)
+  const turns = new TimeSlicer(clock)
   const machine = createStateMachine({ backend: new BatchingBackend() })
   let index = 0
   const apply = (request: Init<InternalRaftRequest>): void => {

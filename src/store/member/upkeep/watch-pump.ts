@@ -5,7 +5,7 @@ import { WatchHub, type MvccStore } from '../../state/mvcc/index.ts'
 const SLICE_MS = 1
 
 /** Owns the member's watch hub, and serves its unsynced watchers in slices until all are synced. */
-export class WatchHubDriver {
+export class WatchPump {
   readonly hub: WatchHub
   readonly #clock: Clock
   readonly #fatal: (error: unknown) => void

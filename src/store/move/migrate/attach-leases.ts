@@ -3,8 +3,8 @@ import type { MigrationKeyChange } from './batches.ts'
 import { lookAt } from './inspect.ts'
 import type { MigrationPosition } from './position.ts'
 import type { MigrationSource } from './source.ts'
-import type { MigrationTargetLeases } from './target-leases.ts'
-import type { MigrationTarget } from './target.ts'
+import type { TargetLeases } from './target-leases.ts'
+import type { MigrationTarget } from './migration-target.ts'
 
 /** Kubernetes has a leased key for each Event, and never reads their order of creation. */
 const KUBERNETES_PREFIX = '/registry/'
@@ -18,7 +18,7 @@ type MigrationLeasedKey = Pick<KeyValue, 'key' | 'value' | 'lease' | 'createRevi
 export async function attachLeases(
   source: MigrationSource,
   target: MigrationTarget,
-  leases: MigrationTargetLeases,
+  leases: TargetLeases,
 ): Promise<void> {
   const { position } = target
   if (position === undefined) return
@@ -46,7 +46,7 @@ export async function attachLeases(
 /** False if the lease has expired on the source. */
 async function copyLease(
   source: MigrationSource,
-  leases: MigrationTargetLeases,
+  leases: TargetLeases,
   id: bigint,
 ): Promise<boolean> {
   if (leases.has(id)) return true

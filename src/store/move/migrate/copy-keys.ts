@@ -4,7 +4,7 @@ import { verifyCount } from './count-keys.ts'
 import { lookAt } from './inspect.ts'
 import { POSITION_KEY, type MigrationPosition } from './position.ts'
 import type { MigrationSource } from './source.ts'
-import type { MigrationTarget } from './target.ts'
+import type { MigrationTarget } from './migration-target.ts'
 
 /** A key in hexadecimal, for use in sets and positions. */
 const nameOf = ({ key }: { readonly key: Uint8Array }): string => Buffer.from(key).toString('hex')

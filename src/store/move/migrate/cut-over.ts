@@ -6,8 +6,8 @@ import { copyUsers, type CopiedUsersReport } from './copy-users.ts'
 import { verifyCount } from './count-keys.ts'
 import { lookAt } from './inspect.ts'
 import type { MigrationSource } from './source.ts'
-import { MigrationTargetLeases } from './target-leases.ts'
-import type { MigrationTarget } from './target.ts'
+import { TargetLeases } from './target-leases.ts'
+import type { MigrationTarget } from './migration-target.ts'
 
 const NO_USERS: CopiedUsersReport = { roles: [], users: [], enabled: false }
 
@@ -26,7 +26,7 @@ export async function cutOver(
   clock: Clock,
 ): Promise<MigrationCutOverReport> {
   const isWhole = source.prefix === ''
-  const leases = new MigrationTargetLeases(target.client, clock)
+  const leases = new TargetLeases(target.client, clock)
   const ending = new AbortController()
   const renewing = leases.keepAlive(ending.signal)
   try {

@@ -13,7 +13,7 @@ interface MigrationGrantedLease {
 }
 
 /** The leases that a cut-over has granted. Their holders do not renew them on the target yet. */
-export class MigrationTargetLeases {
+export class TargetLeases {
   readonly #client: Client
   readonly #clock: Clock
   readonly #granted = new Map<bigint, MigrationGrantedLease>()

@@ -7,7 +7,7 @@ const ENTRY_OVERHEAD_BYTES = 100
 const SHIFT_AT = 1024
 
 /** The newest entries of the log, kept in memory up to a bound in bytes. */
-export class RaftLogTailCache {
+export class EntryTail {
   readonly #bytesMax: number
   #entries: (Entry | undefined)[] = []
   /** Slots before this one were dropped and are empty. */

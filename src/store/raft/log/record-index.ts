@@ -1,7 +1,7 @@
 import { assert } from '../../../base/index.ts'
 
 /** Which packed records the store holds: the first index and the size of each, in order. */
-export class LogRecordIndex {
+export class RecordIndex {
   readonly #firsts: number[] = []
   readonly #sizes: number[] = []
   #bytes = 0

@@ -6,8 +6,8 @@ import { HEAD_KEY, RECORD_RANGE, START_KEY, firstOfKey, isRecordKey } from './lo
 import { decodeHead, decodeStart } from './log-marks.ts'
 import type { HardStateAndLogEnd, RaftLogPosition } from './log-marks.ts'
 import { damageOf, formatFault, recordFault, skimRecord, termBeforeOf } from './packed-record.ts'
-import { LogRecordIndex } from './record-index.ts'
-import { RaftLogTermIndex } from './term-runs.ts'
+import { RecordIndex } from './record-index.ts'
+import { TermIndex } from './term-index.ts'
 
 /** What a log holds, checked. */
 export interface RecoveredLog {
@@ -15,8 +15,8 @@ export interface RecoveredLog {
   readonly start: RaftLogPosition
   readonly hardState: HardState
   readonly lastIndex: number
-  readonly terms: RaftLogTermIndex
-  readonly records: LogRecordIndex
+  readonly terms: TermIndex
+  readonly records: RecordIndex
   /** First indexes of records that are truncated away and not yet deleted. */
   readonly garbage: readonly number[]
   /** Describes damage in entries that the state covers. The log now starts after them. */
@@ -89,8 +89,8 @@ function recordText(first: number, fault: string): string {
 
 /** Puts a log together from its records, in their order. */
 class LogRecoveryScan {
-  readonly terms = new RaftLogTermIndex()
-  readonly records = new LogRecordIndex()
+  readonly terms = new TermIndex()
+  readonly records = new RecordIndex()
   readonly garbage: number[] = []
   start: RaftLogPosition
   /** The start's index while there are no records. */

@@ -3,7 +3,7 @@ import { TransportError } from './errors.ts'
 import { decodeIntroduction } from './introduction.ts'
 import { introducedMax } from './limits.ts'
 import { decodeEnvelope } from './peer-envelope.ts'
-import { probeMethod } from './peer.ts'
+import { probeMethod } from './raft-peer.ts'
 
 /** A member that expects a peer at this address. */
 export interface CallingMember {

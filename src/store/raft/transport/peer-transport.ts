@@ -17,7 +17,7 @@ import {
   type PeerIntroduction,
 } from './introduction.ts'
 import { frameBytesMax, introducedMax } from './limits.ts'
-import { farewellMethod, RaftPeer, probeMethod, READS_TAGS } from './peer.ts'
+import { farewellMethod, RaftPeer, probeMethod, READS_TAGS } from './raft-peer.ts'
 import {
   decodeEnvelope,
   encodeEnvelope,

@@ -3,7 +3,7 @@ import { TOO_MANY_REQUESTS, type Caller, type Member } from '../../member/index.
 import { AlarmAction, type AlarmRequest, type Method } from '../../../proto/index.ts'
 import type { RpcCallContext, RpcServiceTable } from '../../../rpc/index.ts'
 import { intercept } from '../interceptors.ts'
-import type { CallerAuthenticator } from './callers.ts'
+import type { Authenticator } from './authenticator.ts'
 
 /**
  * What a method requires of its caller while auth is enabled.
@@ -76,7 +76,7 @@ function counterOf({ path }: Method, load: Member['load']): RequestCounter | und
 export function authorized(
   services: RpcServiceTable,
   member: Pick<Member, 'auth' | 'load'>,
-  callers: CallerAuthenticator,
+  callers: Authenticator,
 ): RpcServiceTable {
   return intercept(services, (method) => {
     const rule = ruleOf(method)

@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto'
 import { RpcError } from '../../../rpc/index.ts'
-import type { PasswordHasher } from './password-checks.ts'
+import type { PasswordHasher } from './password-verifier.ts'
 
 /** bcrypt would truncate a longer password. */
 const PASSWORD_BYTES_MAX = 72

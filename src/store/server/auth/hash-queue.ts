@@ -40,7 +40,7 @@ interface WaitingHashCall {
  * Queues password hashes. Client addresses take turns, so one that guesses passwords delays another
  * by one hash, and many users behind one proxy are not refused.
  */
-export class PasswordHashQueue {
+export class HashQueue {
   /** The waiting calls by address. The first address has the next turn. */
   readonly #queues = new Map<string, PerClientPasswordQueue>()
   #bytes = 0

@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto'
 import type { RequestAuthor } from '../../state/auth/index.ts'
 import { RpcError } from '../../../rpc/index.ts'
-import type { JwtTokenProvider } from './callers.ts'
+import type { JwtTokenProvider } from './authenticator.ts'
 
 /** The JWT settings. Keys are PEM, or raw bytes for the HS* methods. */
 export interface JwtOptions {

@@ -1,7 +1,7 @@
 import { AuthError, permitRange, permitTxn } from '../../state/auth/index.ts'
 import type { Caller, Member } from '../../member/index.ts'
 import type { TxnRequest } from '../../../proto/index.ts'
-import { authorOf } from './callers.ts'
+import { authorOf } from './authenticator.ts'
 
 /** Throws unless the caller currently has read permission for the range. */
 export function checkReader(

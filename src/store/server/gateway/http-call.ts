@@ -13,7 +13,7 @@ import {
 const METADATA_PREFIX = 'grpc-metadata-'
 
 /** The context of a call that arrived over HTTP. */
-export class JsonGatewayCallContext implements RpcCallContext {
+export class HttpCall implements RpcCallContext {
   readonly metadata: ReadonlyMap<string, string>
   readonly peer: string
   readonly #aborter = new AbortController()

@@ -5,5 +5,5 @@
  * interceptors as over gRPC; buffered requests and responses are bounded; errors have the codes and
  * texts of etcd's gateway. It must never interpret a message.
  */
-export { JsonGateway } from './gateway.ts'
+export { JsonGateway } from './json-gateway.ts'
 export { REST_PATHS } from './rest-paths.ts'

@@ -1,6 +1,6 @@
 import type { Codec } from '../../../proto/index.ts'
 import { RpcError, type RpcBufferReservation } from '../../../rpc/index.ts'
-import { JsonStreamSplitter } from './json-cutter.ts'
+import { JsonSplitter } from './json-splitter.ts'
 import { readRequest } from './read-request.ts'
 
 /** JSON is larger than protobuf: base64 adds a third, and field names add more. */
@@ -22,7 +22,7 @@ export async function* readBody<Req>(
   body: AsyncIterable<Buffer>,
   { messageBytesMax, holding }: GatewayBodyOptions,
 ): AsyncGenerator<Req, void, void> {
-  const cutter = new JsonStreamSplitter()
+  const cutter = new JsonSplitter()
   const textBytesMax = TEXT_FACTOR * messageBytesMax
   const check = (bytes: number): void => {
     if (bytes <= textBytesMax) return

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { assert } from '../../../base/index.ts'
 import { toJson, type Codec, type JsonObject } from '../../../proto/index.ts'
-import type { EncodedReplyPieces } from '../../../rpc/index.ts'
+import type { EncodedPieces } from '../../../rpc/index.ts'
 
 /** The JSON of an encoded message. */
 export function messageText<Res>(codec: Codec<Res>, bytes: Uint8Array): string {
@@ -14,7 +14,7 @@ export function messageText<Res>(codec: Codec<Res>, bytes: Uint8Array): string {
  */
 export async function* pieceTexts<Res>(
   codec: Codec<Res>,
-  { pieces }: EncodedReplyPieces<Res>,
+  { pieces }: EncodedPieces<Res>,
 ): AsyncGenerator<string, void, void> {
   const written = new Set<string>()
   /** The field whose array is not closed yet. */

@@ -1,7 +1,7 @@
 import { aborted } from '../../../base/index.ts'
 import type { Codec, Encodable } from '../../../proto/index.ts'
 import {
-  EncodedReplyPieces,
+  EncodedPieces,
   encodeReply,
   type RpcCallContext,
   type RpcReply,
@@ -14,7 +14,7 @@ import { messageText } from './reply-text.ts'
 /** Sends replies to a gateway client, over HTTP or a websocket. */
 export interface GatewayReplyWriter {
   /** Sends the reply of a unary call. */
-  answer<Res>(codec: Codec<Res>, reply: Uint8Array | EncodedReplyPieces<Res>): Promise<void>
+  answer<Res>(codec: Codec<Res>, reply: Uint8Array | EncodedPieces<Res>): Promise<void>
   /** Sends one reply of a stream. Returns false under backpressure: continue after `drained`. */
   line(text: string): boolean
   drained(): Promise<void>
@@ -53,11 +53,8 @@ export async function runCall(
   await Promise.race([run(), aborted(call.signal)])
 }
 
-function encoded<Res>(
-  codec: Codec<Res>,
-  reply: RpcReply<Res>,
-): Uint8Array | EncodedReplyPieces<Res> {
-  return reply instanceof EncodedReplyPieces ? reply : encodeReply(codec, reply)
+function encoded<Res>(codec: Codec<Res>, reply: RpcReply<Res>): Uint8Array | EncodedPieces<Res> {
+  return reply instanceof EncodedPieces ? reply : encodeReply(codec, reply)
 }
 
 /** Writes each reply of a stream as one line of JSON. */

@@ -3,8 +3,8 @@ import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 import { loadPackage } from '../../../base/packages/index.ts'
 import type { Codec } from '../../../proto/index.ts'
-import { drained, type EncodedReplyPieces } from '../../../rpc/index.ts'
-import { JsonGatewayCallContext } from './http-call.ts'
+import { drained, type EncodedPieces } from '../../../rpc/index.ts'
+import { HttpCall } from './http-call.ts'
 import { refusalOf } from './refusal.ts'
 import { messageText, pieceTexts } from './reply-text.ts'
 import type { GatewayReplyWriter } from './run-call.ts'
@@ -12,7 +12,7 @@ import type { GatewayReplyWriter } from './run-call.ts'
 /** Serves one call. Rejects with the error for the client. */
 export type ServeWebSocketCall = (
   body: AsyncIterable<Buffer>,
-  call: JsonGatewayCallContext,
+  call: HttpCall,
   carrier: GatewayReplyWriter,
 ) => Promise<void>
 
@@ -52,7 +52,7 @@ async function serveSocket(
   stream.on('error', () => {})
   const carrier = new WebSocketReplyWriter(stream)
   try {
-    const call = new JsonGatewayCallContext(request, tokenOf(request))
+    const call = new HttpCall(request, tokenOf(request))
     client.once('close', () => call.abort())
     // If the replies are complete but unread, an abort must drop them to free their memory.
     call.signal.addEventListener('abort', () => stream.writableEnded && client.terminate())
@@ -84,7 +84,7 @@ class WebSocketReplyWriter implements GatewayReplyWriter {
     return this.#stream.writableLength
   }
 
-  async answer<Res>(codec: Codec<Res>, reply: Uint8Array | EncodedReplyPieces<Res>): Promise<void> {
+  async answer<Res>(codec: Codec<Res>, reply: Uint8Array | EncodedPieces<Res>): Promise<void> {
     if (reply instanceof Uint8Array) return void this.line(messageText(codec, reply))
     const texts: string[] = []
     for await (const text of pieceTexts(codec, reply)) texts.push(text)

@@ -1,5 +1,5 @@
 import { ConnectionAcceptor, type AcceptorOptions } from '../../../rpc/index.ts'
-import { MemberHttpEndpoints, type HttpEndpointsOptions } from './http-site.ts'
+import { HttpEndpoints, type HttpEndpointsOptions } from './http-endpoints.ts'
 
 /** A running listener. */
 export interface HttpServer {
@@ -18,7 +18,7 @@ export async function startHttpServer(
   target: HttpEndpointsOptions,
   options: AcceptorOptions = {},
 ): Promise<HttpServer> {
-  const site = new MemberHttpEndpoints(target)
+  const site = new HttpEndpoints(target)
   const acceptor = new ConnectionAcceptor({ ...options, onHttp1: site.accept })
   const close = async (): Promise<void> => {
     acceptor.close()

@@ -6,7 +6,7 @@ import type { RpcTrafficBytes } from '../../../rpc/index.ts'
 import { alarmName } from '../services/alarm-name.ts'
 import { shownAlarms } from '../services/shown-alarms.ts'
 import { API_VERSION } from '../version.ts'
-import type { CallWorkHistograms } from '../work-times.ts'
+import type { WorkTimes } from '../work-times.ts'
 import { MEMBER_METRICS, type MemberMetricDefinition } from './member-metrics.ts'
 import { backupMetricDefinitions, type BackupMetrics } from './backup-metrics.ts'
 import { addCalls } from './call-metrics.ts'
@@ -54,7 +54,7 @@ export interface FeatureGateStatus {
 
 export interface MetricsOptions {
   /** Set with `--metrics extensive`, which also times every call. */
-  readonly workTimes?: CallWorkHistograms | undefined
+  readonly workTimes?: WorkTimes | undefined
   /** Reads the bytes exchanged with gRPC clients, if they are counted. */
   readonly traffic?: () => RpcTrafficBytes
   readonly features?: readonly FeatureGateStatus[]

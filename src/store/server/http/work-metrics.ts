@@ -1,6 +1,6 @@
 import type { Registry } from 'prom-client'
 import type { DurationHistogram } from '../../../base/index.ts'
-import type { CallWorkHistograms } from '../work-times.ts'
+import type { WorkTimes } from '../work-times.ts'
 import { addDurations } from './read-histogram.ts'
 
 const SEND_LOOP = 'etcd_debugging_server_watch_send_loop'
@@ -8,7 +8,7 @@ const SEND_LOOP = 'etcd_debugging_server_watch_send_loop'
 const SENT: readonly {
   readonly name: string
   readonly help: string
-  readonly read: (watch: CallWorkHistograms['watch']) => DurationHistogram
+  readonly read: (watch: WorkTimes['watch']) => DurationHistogram
 }[] = [
   {
     name: `${SEND_LOOP}_watch_stream_duration_seconds`,
@@ -33,7 +33,7 @@ const SENT: readonly {
 ]
 
 /** Registers the histograms of work within calls: ranges and watch sends. */
-export function addWork(times: CallWorkHistograms, registry: Registry): void {
+export function addWork(times: WorkTimes, registry: Registry): void {
   addDurations(registry, {
     name: 'etcd_server_range_duration_seconds',
     help: 'Duration of range reads, excluding the wait for a read index.',

@@ -1,10 +1,5 @@
 import { AuthError, permitRoot, ROOT, type AuthStore } from '../../state/auth/index.ts'
-import {
-  EMPTY_BYTES,
-  type SyncListenerPromise,
-  type Log,
-  type Random,
-} from '../../../base/index.ts'
+import { EMPTY_BYTES, type Later, type Log, type Random } from '../../../base/index.ts'
 import { MemberError, type Member, type ProposedRequest } from '../../member/index.ts'
 import {
   PermissionType,
@@ -14,12 +9,12 @@ import {
   type Init,
 } from '../../../proto/index.ts'
 import type { RpcCallContext, ServiceImplementation } from '../../../rpc/index.ts'
-import { authorOf, type JwtTokenProvider } from '../auth/callers.ts'
+import { authorOf, type JwtTokenProvider } from '../auth/authenticator.ts'
 import { headerOf, withHeader } from '../header.ts'
-import type { CachingPasswordVerifier } from '../auth/password-checks.ts'
+import type { PasswordVerifier } from '../auth/password-verifier.ts'
 
 export interface AuthServiceOptions {
-  readonly passwords: CachingPasswordVerifier
+  readonly passwords: PasswordVerifier
   readonly signedTokens: JwtTokenProvider | undefined
   readonly random: Random
   readonly log: Log
@@ -70,7 +65,7 @@ export function createAuthService(
   const change = (
     request: ProposedRequest,
     call: RpcCallContext,
-  ): SyncListenerPromise<Init<AuthUserAddResponse>> =>
+  ): Later<Init<AuthUserAddResponse>> =>
     member.propose(request, call).map(({ authChange }) => withHeader(member, authChange))
   return {
     ...readers(member),

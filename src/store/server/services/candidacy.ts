@@ -9,8 +9,8 @@ import {
   type TxnResponse,
 } from '../../../proto/index.ts'
 import { RpcError, type RpcCallContext } from '../../../rpc/index.ts'
-import { prefixEnd, type KeyWaitQueuesByPrefix } from './creation-queue.ts'
-import type { InProcessServiceClient } from './local-calls.ts'
+import { prefixEnd, type KeyWaitQueuesByPrefix } from './lock-queue.ts'
+import type { LocalCalls } from './local-calls.ts'
 
 const RANGE = method('etcdserverpb.KV', 'Range')
 const TXN = method('etcdserverpb.KV', 'Txn')
@@ -42,7 +42,7 @@ export function prefixOf(name: Uint8Array): Uint8Array {
 
 /** Creates the lease's key under `name`, unless it exists. */
 export async function enqueue(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   asked: { readonly name: Uint8Array; readonly lease: bigint; readonly value: Uint8Array },
   call: RpcCallContext,
 ): Promise<QueuedCandidateKey> {
@@ -78,7 +78,7 @@ export async function enqueue(
  * its lease ends. On an abort it removes the key, if this call created it.
  */
 export async function awaitTurn(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   queues: KeyWaitQueuesByPrefix,
   candidacy: QueuedCandidateKey,
   call: RpcCallContext,
@@ -97,7 +97,7 @@ export async function awaitTurn(
 
 /** Runs the operation if the key still has the given `createRevision`. */
 export function ifStillThere(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   key: Uint8Array,
   createRevision: number,
   operation: Encodable<RequestOp>,
@@ -108,20 +108,13 @@ export function ifStillThere(
 }
 
 /** A linearizable read of one key. */
-export async function readKey(
-  calls: InProcessServiceClient,
-  key: Uint8Array,
-  call: RpcCallContext,
-) {
+export async function readKey(calls: LocalCalls, key: Uint8Array, call: RpcCallContext) {
   const { header, kvs } = await calls.unary(RANGE, { key }, call)
   return { header, kv: kvs[0] }
 }
 
 /** Grants a lease for a caller that gave none. */
-export async function newSession(
-  calls: InProcessServiceClient,
-  call: RpcCallContext,
-): Promise<bigint> {
+export async function newSession(calls: LocalCalls, call: RpcCallContext): Promise<bigint> {
   const { ID } = await calls.unary(GRANT, { TTL: SESSION_TTL_SECONDS }, call)
   return ID
 }
@@ -150,7 +143,7 @@ export function unlimited(
 
 /** Deletes an aborted caller's key, so that other waiters need not wait for its lease to expire. */
 async function dequeue(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   { key, createRevision }: QueuedCandidateKey,
   call: RpcCallContext,
 ): Promise<void> {

@@ -1,16 +1,16 @@
-import type { Clock, TimeSliceScheduler } from '../../../base/index.ts'
+import type { Clock, TimeSlicer } from '../../../base/index.ts'
 import { Measure, type LoadAccount } from '../../member/index.ts'
 
 /** The time slices of one long read. It waits for its client's turns, and counts what it uses. */
 export class ClientSlices {
   readonly #clock: Pick<Clock, 'now'>
-  readonly #turns: TimeSliceScheduler
+  readonly #turns: TimeSlicer
   readonly #account: LoadAccount
   /** When the work began that is not counted yet; undefined while the read waits. */
   #since: number | undefined
 
   constructor(
-    { clock, turns }: { readonly clock: Pick<Clock, 'now'>; readonly turns: TimeSliceScheduler },
+    { clock, turns }: { readonly clock: Pick<Clock, 'now'>; readonly turns: TimeSlicer },
     account: LoadAccount,
   ) {
     this.#clock = clock

@@ -14,9 +14,9 @@ import {
   type ReplySink,
 } from '../../../rpc/index.ts'
 import { awaitTurn, ifStillThere, newSession, prefixOf, enqueue, unlimited } from './candidacy.ts'
-import { prefixEnd, type KeyWaitQueuesByPrefix } from './creation-queue.ts'
+import { prefixEnd, type KeyWaitQueuesByPrefix } from './lock-queue.ts'
 import { headerOf, type ResponseHeaderSource } from '../header.ts'
-import type { InProcessServiceClient } from './local-calls.ts'
+import type { LocalCalls } from './local-calls.ts'
 
 const RANGE = method('etcdserverpb.KV', 'Range')
 
@@ -25,7 +25,7 @@ const RANGE = method('etcdserverpb.KV', 'Range')
  * proclamation. `calls` run with the caller's permissions.
  */
 export function createElectionService(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   queues: KeyWaitQueuesByPrefix,
   member: ResponseHeaderSource,
 ): ServiceImplementation<'v3electionpb.Election'> {
@@ -79,7 +79,7 @@ function given(leader: LeaderKey | undefined): LeaderKey {
 }
 
 async function proclaim(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   { key, rev, lease }: LeaderKey,
   value: Uint8Array,
   call: RpcCallContext,

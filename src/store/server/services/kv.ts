@@ -1,5 +1,5 @@
 import { AuthError } from '../../state/auth/index.ts'
-import { SyncListenerPromise, TimeSliceScheduler } from '../../../base/index.ts'
+import { Later, TimeSlicer } from '../../../base/index.ts'
 import {
   keyValueBytes,
   Measure,
@@ -44,9 +44,9 @@ export function createKvService(
     return account
   }
   /** Refuses anonymous writes before they reach the Raft log and every member's disk. */
-  const propose = (request: ProposedRequest, call: Caller): SyncListenerPromise<ApplyReply> =>
+  const propose = (request: ProposedRequest, call: Caller): Later<ApplyReply> =>
     member.auth.enabled && call.author === undefined
-      ? SyncListenerPromise.failed(new AuthError('userNameEmpty'))
+      ? Later.failed(new AuthError('userNameEmpty'))
       : member.propose(request, call)
   // Defined once, to avoid a closure per call.
   const putReply = ({ put }: ApplyReply) => withHeader(member, put)
@@ -69,7 +69,7 @@ export function createKvService(
     workTimes === undefined
       ? readRange
       : (request, call, account) => workTimes.range(() => readRange(request, call, account))
-  const time = { clock: options.clock, turns: new TimeSliceScheduler(options.clock), workTimes }
+  const time = { clock: options.clock, turns: new TimeSlicer(options.clock), workTimes }
   return {
     Range: (request, call) => {
       checkRange(request)

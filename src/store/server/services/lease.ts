@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events'
 import { AuthError, permitLease, permitLeaseName, permitReads } from '../../state/auth/index.ts'
-import { bytesToLatin1, TimeSliceScheduler } from '../../../base/index.ts'
+import { bytesToLatin1, TimeSlicer } from '../../../base/index.ts'
 import { checkGrant, LeaseError, minTtlSeconds } from '../../state/lease/index.ts'
 import { TOO_MANY_REQUESTS, type Caller, type Member } from '../../member/index.ts'
 import {
@@ -10,13 +10,13 @@ import {
   type LeaseLeasesResponse,
 } from '../../../proto/index.ts'
 import {
-  EncodedReplyPieces,
+  EncodedPieces,
   type RpcCallContext,
   type ServiceImplementation,
   type ReplySink,
 } from '../../../rpc/index.ts'
 import { AuthenticatedCall } from '../auth/authorization.ts'
-import { authorOf, type CallerAuthenticator } from '../auth/callers.ts'
+import { authorOf, type Authenticator } from '../auth/authenticator.ts'
 import { isRenewedWithoutLogin } from '../auth/moved-leases.ts'
 import { headerOf, withHeader } from '../header.ts'
 import { answerInOrder } from './answer-in-order.ts'
@@ -39,10 +39,10 @@ const leasesReply = codec('etcdserverpb.LeaseLeasesResponse')
 export function createLeaseService(
   member: Member,
   options: Pick<EtcdServiceOptions, 'clock' | 'electionMs' | 'heartbeatMs' | 'random'>,
-  callers: CallerAuthenticator,
+  callers: Authenticator,
 ): ServiceImplementation<'etcdserverpb.Lease'> {
   const { clock, electionMs, heartbeatMs, random } = options
-  const turns = new TimeSliceScheduler(clock)
+  const turns = new TimeSlicer(clock)
   const minTtl = minTtlSeconds(Math.floor(electionMs / heartbeatMs), heartbeatMs)
 
   /** A random positive ID that no lease has. */
@@ -93,7 +93,7 @@ export function createLeaseService(
       }
       const header = headerOf(member, member.store.revision)
       pieces.unshift(timeReply.encode({ ...reply, header }))
-      return EncodedReplyPieces.of(pieces)
+      return EncodedPieces.of(pieces)
     },
 
     LeaseLeases: (_, call) => listLeases(member, call, { clock, turns }),
@@ -105,7 +105,7 @@ async function listLeases(
   member: Member,
   call: RpcCallContext,
   { clock, turns }: TimeSlicingDeps,
-): Promise<EncodedReplyPieces<LeaseLeasesResponse>> {
+): Promise<EncodedPieces<LeaseLeasesResponse>> {
   const { auth, lessor } = member
   const list = lessor.list(clock.now())
   const slices = new ClientSlices({ clock, turns }, member.load.connectionOf(call))
@@ -118,13 +118,13 @@ async function listLeases(
     if (clock.now() >= end) end = await slices.next()
   }
   slices.worked(pieces.reduce((bytes, { length }) => bytes + length, 0))
-  return EncodedReplyPieces.of(pieces)
+  return EncodedPieces.of(pieces)
 }
 
 /** Renews one lease per request. As in etcd, an unknown lease gets a TTL of 0. */
 async function keepAlive(
   member: Member,
-  callers: CallerAuthenticator,
+  callers: Authenticator,
   requests: AsyncIterable<LeaseKeepAliveRequest>,
   replies: ReplySink<LeaseKeepAliveResponse>,
   call: RpcCallContext,
@@ -146,7 +146,7 @@ async function keepAlive(
 /** Checked for each renewal, since a stream may outlive the permission. */
 async function permitRenewal(
   member: Member,
-  callers: CallerAuthenticator,
+  callers: Authenticator,
   call: RpcCallContext,
   id: bigint,
 ): Promise<Caller> {

@@ -1,9 +1,4 @@
-import {
-  decodeLoadLimits,
-  latin1ToBytes,
-  TimeSliceScheduler,
-  type Clock,
-} from '../../../base/index.ts'
+import { decodeLoadLimits, latin1ToBytes, TimeSlicer, type Clock } from '../../../base/index.ts'
 import {
   LOAD_HISTORY_MS,
   LOAD_STEP_MS,
@@ -16,7 +11,7 @@ import {
 import { RpcError, type ServiceImplementation } from '../../../rpc/index.ts'
 import { AuthError } from '../../state/auth/index.ts'
 import { countKeys } from '../../state/mvcc/index.ts'
-import { authorOf, isRoot } from '../auth/callers.ts'
+import { authorOf, isRoot } from '../auth/authenticator.ts'
 import { checkReader } from '../auth/read-permission.ts'
 import { headerOf } from '../header.ts'
 import { summarizeLoad, type LoadViewer } from '../load-summary.ts'
@@ -29,7 +24,7 @@ export function createLoadService(
   clock: Clock,
 ): ServiceImplementation<'keelson.load.Load'> {
   // Any user may ask, so a flood of calls shares the members' answers, and adds them up in turns.
-  const turns = new TimeSliceScheduler(clock)
+  const turns = new TimeSlicer(clock)
   const gathering = new Map<number, Promise<readonly MemberLoadAnswer[]>>()
   const gather = (periodMs: number): Promise<readonly MemberLoadAnswer[]> => {
     const answers =

@@ -15,7 +15,7 @@ import {
  * interceptors with the credentials in `context`. As in etcd, errors keep their text but get the
  * code `Unknown`.
  */
-export class InProcessServiceClient {
+export class LocalCalls {
   readonly #routes: ReadonlyMap<string, RpcRoute>
 
   constructor(services: RpcServiceTable) {

@@ -2,8 +2,8 @@ import { EMPTY_BYTES } from '../../../base/index.ts'
 import { method } from '../../../proto/index.ts'
 import { RpcError, type ServiceImplementation } from '../../../rpc/index.ts'
 import { awaitTurn, readKey, enqueue, unlimited } from './candidacy.ts'
-import type { KeyWaitQueuesByPrefix } from './creation-queue.ts'
-import type { InProcessServiceClient } from './local-calls.ts'
+import type { KeyWaitQueuesByPrefix } from './lock-queue.ts'
+import type { LocalCalls } from './local-calls.ts'
 
 const DELETE = method('etcdserverpb.KV', 'DeleteRange')
 
@@ -12,7 +12,7 @@ const DELETE = method('etcdserverpb.KV', 'DeleteRange')
  * caller's lease. `calls` run with the caller's permissions.
  */
 export function createLockService(
-  calls: InProcessServiceClient,
+  calls: LocalCalls,
   queues: KeyWaitQueuesByPrefix,
 ): ServiceImplementation<'v3lockpb.Lock'> {
   return {

@@ -1,4 +1,4 @@
-import { assert, type Clock, type TimeSliceScheduler } from '../../../base/index.ts'
+import { assert, type Clock, type TimeSlicer } from '../../../base/index.ts'
 import { MemberError, type LoadAccount, type Member } from '../../member/index.ts'
 import {
   countKeys,
@@ -6,8 +6,8 @@ import {
   isPlainRange,
   MvccError,
   keySpan,
-  KeyOrderRangeScan,
-  SortedOrFilteredRangeScan,
+  PlainRangeScan,
+  SelectedRangeScan,
   weighsMore,
   type RangeReplyKeyValue,
   type TwoPassRangeScan,
@@ -15,7 +15,7 @@ import {
 } from '../../state/mvcc/index.ts'
 import { codec, type RangeRequest, type RangeResponse } from '../../../proto/index.ts'
 import {
-  EncodedReplyPieces,
+  EncodedPieces,
   RpcError,
   serverHeldBytesMax,
   type RpcCallContext,
@@ -23,7 +23,7 @@ import {
 import { headerOf } from '../header.ts'
 import { checkReader } from '../auth/read-permission.ts'
 import { ClientSlices } from './client-slices.ts'
-import type { CallWorkHistograms } from '../work-times.ts'
+import type { WorkTimes } from '../work-times.ts'
 
 /** A reply with more keys or bytes than this is built in time slices. */
 const LONG_KEYS = 2000
@@ -42,9 +42,9 @@ export const STALLED_MS = 5000
 /** The clock and time slices that all long-running work of a member shares. */
 export interface TimeSlicingDeps {
   readonly clock: Clock
-  readonly turns: TimeSliceScheduler
+  readonly turns: TimeSlicer
   /** Records range durations, if set. A long range is timed until its size is known. */
-  readonly workTimes?: CallWorkHistograms | undefined
+  readonly workTimes?: WorkTimes | undefined
 }
 
 const reply = codec('etcdserverpb.RangeResponse')
@@ -76,15 +76,13 @@ export async function longRange(
   call: RpcCallContext,
   time: TimeSlicingDeps,
   account: LoadAccount,
-): Promise<EncodedReplyPieces<RangeResponse>> {
+): Promise<EncodedPieces<RangeResponse>> {
   if (!request.serializable) await member.linearizable()
   checkReader(member, call, request)
   const since = time.clock.now()
   const { store } = member
   const plain = request.countOnly || isPlainRange(request)
-  const range = plain
-    ? new KeyOrderRangeScan(store, request)
-    : new SortedOrFilteredRangeScan(store, request)
+  const range = plain ? new PlainRangeScan(store, request) : new SelectedRangeScan(store, request)
   const pin = store.pin(range.revision)
   const release = releaseInTime(range, pin, call, time.clock)
   const slices = new ClientSlices(time, account)
@@ -109,7 +107,7 @@ export async function longRange(
     slices.worked(length)
     const keys = keyPieces(range, time.clock, nextTurn, slices)
     time.workTimes?.noteRange(since, true)
-    return new EncodedReplyPieces(length, piecesOf(head, keys, tail, release))
+    return new EncodedPieces(length, piecesOf(head, keys, tail, release))
   } catch (error) {
     release()
     time.workTimes?.noteRange(since, false)

@@ -1,9 +1,9 @@
-import { bytesToLatin1, EMPTY_BYTES, TimeSliceScheduler } from '../../../base/index.ts'
+import { bytesToLatin1, EMPTY_BYTES, TimeSlicer } from '../../../base/index.ts'
 import type { Caller, Member } from '../../member/index.ts'
 import type { KeyWrite, Stamp } from '../../../proto/index.ts'
 import { RpcError, type ServiceImplementation } from '../../../rpc/index.ts'
 import { oldestPoint, revisionAt } from '../../state/mvcc/index.ts'
-import { isRoot } from '../auth/callers.ts'
+import { isRoot } from '../auth/authenticator.ts'
 import { checkReader } from '../auth/read-permission.ts'
 import { headerOf } from '../header.ts'
 import type { EtcdServiceOptions } from '../options.ts'
@@ -16,7 +16,7 @@ export function createPastService(
   member: Member,
   { backupPlace, clock }: Pick<EtcdServiceOptions, 'backupPlace' | 'clock'>,
 ): ServiceImplementation<'keelson.past.Past'> {
-  const slices = new TimeSliceScheduler(clock)
+  const slices = new TimeSlicer(clock)
   return {
     Stamps: async ({ writes }, call) => {
       if (writes.length > WRITES_MAX) {

@@ -11,7 +11,7 @@ import {
 } from '../../../proto/index.ts'
 import {
   RpcError,
-  type EncodedReplyPieces,
+  type EncodedPieces,
   type ReplySink,
   type RpcCallContext,
 } from '../../../rpc/index.ts'
@@ -75,7 +75,7 @@ export function refuseUnstreamable(request: RangeRequest): void {
  */
 async function streamWhole(
   replies: ReplySink<RangeStreamResponse>,
-  { pieces }: EncodedReplyPieces<RangeResponse>,
+  { pieces }: EncodedPieces<RangeResponse>,
 ): Promise<void> {
   const send = async (part: Uint8Array): Promise<void> => {
     const rangeResponse = new EncodedMessage<RangeResponse>(part)

@@ -2,9 +2,9 @@ import {
   FairQueue,
   MILLISECOND_COST,
   REQUEST_COST,
-  SyncListenerPromise,
+  Later,
   type Clock,
-  type SyncPromiseListener,
+  type LaterListener,
 } from '../../../base/index.ts'
 import {
   LIMITS,
@@ -31,7 +31,7 @@ export type ShortRead<Request, Call, Reply> = (
 ) => Reply
 
 /** A read that waits for its read index, or for its client's turn. */
-class WaitingRead<Reply> extends SyncListenerPromise<Reply> implements SyncPromiseListener<void> {
+class WaitingRead<Reply> extends Later<Reply> implements LaterListener<void> {
   cost = 0
   readonly account: LoadAccount
   readonly #scheduler: ReadScheduler
@@ -102,7 +102,7 @@ export class ReadScheduler {
     request: Request,
     call: Call,
     account: LoadAccount,
-  ): Reply | SyncListenerPromise<Reply> {
+  ): Reply | Later<Reply> {
     if (serializable && !this.#isDue) return this.timed(read, request, call, account)
     const waiting = new WaitingRead(this, read, request, call, account)
     if (serializable) this.start(waiting)

@@ -17,10 +17,10 @@ import {
 } from '../../member/index.ts'
 import { realClock } from '../../../os/index.ts'
 import { AlarmAction } from '../../../proto/index.ts'
-import { SnapshotDbFileReader } from '../backup-file.ts'
+import { SnapshotFileReader } from '../snapshot-file-reader.ts'
 import { BoltError } from '../bolt/index.ts'
 import { BackupError } from '../errors.ts'
-import { EtcdDatabaseReader } from '../etcd-backup.ts'
+import { EtcdDatabase } from '../etcd-database.ts'
 import { FLUSH_BYTES, restoreState } from '../restore-state.ts'
 import { isDoubtfulRefusal } from './doubtful-refusal.ts'
 import { AdoptionError, doubtful, unreadable } from './errors.ts'
@@ -70,7 +70,7 @@ export async function adoptEtcdData(options: AdoptEtcdDataOptions, log: Log): Pr
     )
   }
   await refuseRunning(files)
-  const file = await SnapshotDbFileReader.open(files.database)
+  const file = await SnapshotFileReader.open(files.database)
   try {
     await adopt(files, file, disk, options, log)
   } catch (error) {
@@ -83,7 +83,7 @@ export async function adoptEtcdData(options: AdoptEtcdDataOptions, log: Log): Pr
 
 async function adopt(
   files: EtcdDataFiles,
-  file: SnapshotDbFileReader,
+  file: SnapshotFileReader,
   disk: MemberDataDisk,
   { forceNewCluster, walDir }: AdoptEtcdDataOptions,
   log: Log,
@@ -92,7 +92,7 @@ async function adopt(
   const progress = progressTo(log)
   const wal = scanWal(files.segments, (index) => progress('checking the WAL', { index }))
   const before = await fingerprint(files, wal.end)
-  const database = new EtcdDatabaseReader(file)
+  const database = new EtcdDatabase(file)
   const seed = await planCluster(files, wal, database, forceNewCluster)
   if (walDir !== '') await placeLog(files.folder, walDir)
   if (await isMemberLocked(files.folder)) {

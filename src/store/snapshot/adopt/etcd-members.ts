@@ -17,7 +17,7 @@ import {
   type MembershipChangeStep,
 } from '../../state/membership/index.ts'
 import { Bucket } from '../buckets.ts'
-import type { EtcdDatabaseReader } from '../etcd-backup.ts'
+import type { EtcdDatabase } from '../etcd-database.ts'
 import { unreadable } from './errors.ts'
 import type { EtcdWalSummary } from './etcd-wal.ts'
 
@@ -57,7 +57,7 @@ export function restoredMembers(wal: EtcdWalSummary): MemberSet {
  */
 export async function currentMembers(
   wal: EtcdWalSummary,
-  database: EtcdDatabaseReader,
+  database: EtcdDatabase,
   snapDir: string,
 ): Promise<MemberSet> {
   const changes = wal.confChanges.map(changeOf)

@@ -4,7 +4,7 @@ import { type MemberSeed } from '../../member/index.ts'
 import { sha1 } from '../../../os/index.ts'
 import { clusterIdOf, hasVote, type MemberSet } from '../../state/membership/index.ts'
 import { Bucket, numberBytes } from '../buckets.ts'
-import type { EtcdDatabaseReader } from '../etcd-backup.ts'
+import type { EtcdDatabase } from '../etcd-database.ts'
 import { AdoptionError, unreadable } from './errors.ts'
 import type { EtcdDataFiles } from './etcd-files.ts'
 import { currentMembers, isFreshRestore, restoredMembers } from './etcd-members.ts'
@@ -26,7 +26,7 @@ const CONTENT_BUCKETS = [Bucket.auth, Bucket.authRoles, Bucket.authUsers, Bucket
 export async function planCluster(
   files: EtcdDataFiles,
   wal: EtcdWalSummary,
-  database: EtcdDatabaseReader,
+  database: EtcdDatabase,
   forceNewCluster: boolean,
 ): Promise<MemberSeed> {
   const { NodeID: memberId, ClusterID: clusterId } = wal.identity
@@ -58,7 +58,7 @@ export async function planCluster(
 }
 
 /** A hash of the data, whatever the layout of the pages and whichever tool restored it. */
-function contentId(database: EtcdDatabaseReader): bigint {
+function contentId(database: EtcdDatabase): bigint {
   const hash = createHash('sha256').update(String(database.compactRevision()))
   for (const bucket of CONTENT_BUCKETS) {
     hash.update(bucket)

@@ -11,4 +11,4 @@
 export { BoltError } from './errors.ts'
 export { PAGE_BYTES } from './page.ts'
 export { beginsAsBolt, BoltReader, type BoltItem, type BoltSource } from './reader.ts'
-export { BoltWriter } from './writer.ts'
+export { BoltWriter } from './bolt-writer.ts'

@@ -22,7 +22,7 @@ const HEAD_FIELDS = 3
  * The leaf being filled. Keys and values are collected first, and their headers are written with
  * the page, once their number is known. In the counting pass it keeps no data.
  */
-export class OpenBoltLeaf {
+export class OpenLeaf {
   /** The first key; empty while there is no item. */
   firstKey: Uint8Array = EMPTY_BYTES
   #count = 0

@@ -1,7 +1,7 @@
 import type { StateMachineBackend, ValuePartReader } from '../../../base/index.ts'
 
 /** A backend that counts what is written through it, to prove that a refusal wrote nothing. */
-export class WriteCountingBackend implements StateMachineBackend {
+export class CountedBackend implements StateMachineBackend {
   readonly #backend: StateMachineBackend
   /** Puts and deletions so far. */
   writes = 0

@@ -8,7 +8,7 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '../../../proto/generated/messages.ts'
-import type { AlarmStore } from './alarms.ts'
+import type { AlarmStore } from './alarm-store.ts'
 import { ApplyError } from './errors.ts'
 
 type QuotaKeyFilter = ((key: Uint8Array) => boolean) | undefined

@@ -9,11 +9,11 @@
  * which member it runs on. The leader proposes whatever depends on time, and puts its time into
  * the log.
  */
-export { CORRUPT_ASIDE } from './alarms.ts'
+export { CORRUPT_ASIDE } from './alarm-store.ts'
 export { APPLY_PREFIX, type AppliedPosition } from './position.ts'
 export { ApplyError } from './errors.ts'
 export { growthOf } from './growth.ts'
-export { isEmpty, UNKNOWN_TTL, type EtcdMoveApplier } from './move.ts'
+export { isEmpty, UNKNOWN_TTL, type MoveApplier } from './move-applier.ts'
 export { maySucceed } from './move-record.ts'
 export type {
   EtcdMovePhase,

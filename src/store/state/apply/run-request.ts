@@ -10,7 +10,7 @@ import type {
   LeaseGrantRequest,
   LeaseRevokeRequest,
 } from '../../../proto/generated/messages.ts'
-import type { AlarmStore } from './alarms.ts'
+import type { AlarmStore } from './alarm-store.ts'
 import { authChangeOf } from './auth-change.ts'
 import { ApplyError } from './errors.ts'
 import { refuseInAlarm } from './growth.ts'

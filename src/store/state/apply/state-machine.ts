@@ -34,12 +34,12 @@ import type {
   InternalRaftRequest,
   MembershipMember,
 } from '../../../proto/generated/messages.ts'
-import { AlarmStore } from './alarms.ts'
+import { AlarmStore } from './alarm-store.ts'
 import { authChangeOf } from './auth-change.ts'
-import { WriteCountingBackend } from './counted-backend.ts'
+import { CountedBackend } from './counted-backend.ts'
 import { ApplyError } from './errors.ts'
 import { isOfKeys } from './growth.ts'
-import { EtcdMoveApplier } from './move.ts'
+import { MoveApplier } from './move-applier.ts'
 import { userOf } from './permit-request.ts'
 import {
   APPLY_PREFIX,
@@ -102,11 +102,11 @@ export class StateMachine {
   readonly cluster: ClusterMembership
   readonly auth: AuthStore
   readonly alarms: AlarmStore
-  readonly move: EtcdMoveApplier
+  readonly move: MoveApplier
   readonly journal: RecordJournal
   /** The latest entry since this start that Keelson 0.4 would apply differently; 0 if none. */
   wideTxnIndex = 0
-  readonly #backend: WriteCountingBackend
+  readonly #backend: CountedBackend
   #position: AppliedPosition = { index: 0, term: 0 }
   /** The position that the backend has. */
   #saved: AppliedPosition = this.#position
@@ -123,7 +123,7 @@ export class StateMachine {
   #within = false
 
   constructor({ backend, store }: StateMachineOptions) {
-    this.#backend = new WriteCountingBackend(backend)
+    this.#backend = new CountedBackend(backend)
     backend.beforeFlush(() => this.#savePosition())
     this.store = createStore(this.#backend, store)
     this.journal = new RecordJournal(this.#backend)
@@ -131,7 +131,7 @@ export class StateMachine {
     this.cluster = new ClusterMembership(this.#backend)
     this.auth = new AuthStore(this.journal)
     this.alarms = new AlarmStore(this.#backend)
-    this.move = new EtcdMoveApplier(this.#backend)
+    this.move = new MoveApplier(this.#backend)
   }
 
   /** The index of the last applied entry. */

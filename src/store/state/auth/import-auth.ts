@@ -1,6 +1,6 @@
 import { bytesToText, encodeBase64 } from '../../../base/index.ts'
 import type { CopiedAuth, Role, User } from '../../../proto/generated/messages.ts'
-import type { AuthStore } from './auth.ts'
+import type { AuthStore } from './auth-store.ts'
 import type { AuthRole, AuthState, AuthUser } from './record.ts'
 
 /** Replaces all users and roles by etcd's records of them. Throws like `AuthStore.enable`. */

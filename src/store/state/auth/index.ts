@@ -8,7 +8,7 @@
  * auth revision; while auth is enabled, the user root has the role root. This module never sees a
  * clear-text password and never reads a clock. `server/` authenticates callers.
  */
-export { AuthStore, ROOT } from './auth.ts'
+export { AuthStore, ROOT } from './auth-store.ts'
 export { AuthError, type AuthErrorCode } from './errors.ts'
 export { importAuth } from './import-auth.ts'
 export {

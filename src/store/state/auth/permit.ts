@@ -7,7 +7,7 @@ import type {
   RequestOp,
   TxnRequest,
 } from '../../../proto/generated/messages.ts'
-import { ROOT, type AuthStore } from './auth.ts'
+import { ROOT, type AuthStore } from './auth-store.ts'
 import { AuthError } from './errors.ts'
 import type { GrantedSpans } from './permissions.ts'
 

@@ -1,4 +1,4 @@
-import { BTree, SortedKeySequence, PackedKeys } from '../../../base/index.ts'
+import { BTree, KeyRun, PackedKeys } from '../../../base/index.ts'
 
 /**
  * Up to this many keys are kept in a set and sorted on demand, which takes less memory than a tree.
@@ -84,13 +84,13 @@ export class AttachedKeys {
   }
 
   /** All keys in byte order. The result is valid until the next change. */
-  sorted(): SortedKeySequence {
-    if (this.#many === undefined) return SortedKeySequence.of([...this.#few].toSorted())
+  sorted(): KeyRun {
+    if (this.#many === undefined) return KeyRun.of([...this.#few].toSorted())
     if (this.#gone !== undefined) this.#grow(this.#left(this.#many.allKeys(), this.#gone))
     return this.#many.allKeys()
   }
 
-  #left(all: SortedKeySequence, gone: ReadonlySet<string>): PackedKeys {
+  #left(all: KeyRun, gone: ReadonlySet<string>): PackedKeys {
     const left = new PackedKeys()
     for (const part of all.parts) {
       let from = 0

@@ -1,13 +1,8 @@
-import {
-  assert,
-  SortedKeySequence,
-  SummedMap,
-  type StateMachineBackend,
-} from '../../../base/index.ts'
+import { assert, KeyRun, SummedMap, type StateMachineBackend } from '../../../base/index.ts'
 import type { Init, LeaseCheckpoint } from '../../../proto/generated/messages.ts'
 import type { SpanEndLookup, AttachedKeySpan } from './attached-keys.ts'
 import { refuseTooLarge } from './check-grant.ts'
-import { LeaseDeadlines } from './deadlines.ts'
+import { LeaseDeadlines } from './lease-deadlines.ts'
 import { LeaseError } from './errors.ts'
 import { LeaseList } from './lease-list.ts'
 import { Lease } from './lease.ts'
@@ -105,8 +100,8 @@ export class Lessor {
   }
 
   /** A copy of the lease's keys, in byte order; empty for an unknown lease. */
-  keysNow(id: bigint): SortedKeySequence {
-    return this.#leases.get(id)?.keys.sorted().copy() ?? new SortedKeySequence([])
+  keysNow(id: bigint): KeyRun {
+    return this.#leases.get(id)?.keys.sorted().copy() ?? new KeyRun([])
   }
 
   /** Loads a stored lease at startup. Throws `damaged`. */
@@ -133,7 +128,7 @@ export class Lessor {
   }
 
   /** Revokes a lease and returns its keys in byte order. Throws `notFound`. */
-  revoke(id: bigint): SortedKeySequence {
+  revoke(id: bigint): KeyRun {
     const lease = this.#find(id)
     this.#leases.delete(id)
     this.#fresh.delete(lease)

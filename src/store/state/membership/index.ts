@@ -16,7 +16,7 @@ export {
   type MembershipChangeStep,
   type StoredMemberRecord,
 } from './change.ts'
-export { ClusterMembership } from './cluster.ts'
+export { ClusterMembership } from './cluster-membership.ts'
 export { InitialClusterError, MembershipError, type MembershipErrorCode } from './errors.ts'
 export { addedMemberId, clusterIdOf, memberIdOf, type Sha1 } from './ids.ts'
 export {

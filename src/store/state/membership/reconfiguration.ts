@@ -1,6 +1,6 @@
 import type { MembershipMember } from '../../../proto/generated/messages.ts'
 import { hasVote, idText, type MembershipChangeStep, type StoredMemberRecord } from './change.ts'
-import type { ClusterMembership } from './cluster.ts'
+import type { ClusterMembership } from './cluster-membership.ts'
 import { MembershipError } from './errors.ts'
 
 /** As in etcd, a peer counts as connected once its connection has lasted this long. */

@@ -9,7 +9,7 @@ import {
   type TxnRequest,
 } from '../../../proto/generated/messages.ts'
 import { MvccError } from './errors.ts'
-import { KeySpanSet } from './key-spans.ts'
+import { KeySpanSet } from './key-span-set.ts'
 import { keySpan } from './view.ts'
 
 /**

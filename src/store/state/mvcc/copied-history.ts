@@ -1,8 +1,8 @@
-import { bytesToLatin1, SortedKeySequence } from '../../../base/index.ts'
+import { bytesToLatin1, KeyRun } from '../../../base/index.ts'
 import type { CopiedHistory, KeyValue } from '../../../proto/generated/messages.ts'
 import { followsInHistory, isValidPut } from './history/history-import.ts'
 import { NO_LEASE } from './history/key-value-bytes.ts'
-import type { HistoryPosition } from './history/page.ts'
+import type { HistoryPosition } from './history/history-page.ts'
 import type { LeaseKeyAttacher } from './lease-view.ts'
 import type { MvccReadView } from './view.ts'
 
@@ -35,7 +35,7 @@ export function copyWrite(
   const oldLease = old?.lease ?? NO_LEASE
   const lease = kv.version === 0 ? NO_LEASE : kv.lease
   if (kv.version === 0) {
-    pages.tombstones(main, sub, SortedKeySequence.of([key]))
+    pages.tombstones(main, sub, KeyRun.of([key]))
     if (old === undefined) keys.loneTombstone(key, main, sub)
     else keys.tombstone(key, old, main, sub)
   } else {

@@ -5,11 +5,11 @@ import type {
   KeyValue,
 } from '../../../proto/generated/messages.ts'
 import { keySpan, readPut } from './view.ts'
-import type { MvccWriteTxn } from './write.ts'
+import type { WriteTxn } from './write-txn.ts'
 
 /** Deletes every key of the range, in key order. An empty range uses no revision. */
 export function runDeleteRange(
-  write: MvccWriteTxn,
+  write: WriteTxn,
   request: DeleteRangeRequest,
 ): Init<DeleteRangeResponse> {
   const prevKvs: KeyValue[] = []

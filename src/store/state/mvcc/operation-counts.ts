@@ -3,7 +3,7 @@
  * separately, a delete once however many keys it removes, and a read before a write (a compare, a
  * previous value) as a range. A rejected request counts no write.
  */
-export class MvccOperationCounts {
+export class OperationCounts {
   ranges = 0
   puts = 0
   deletes = 0
@@ -19,7 +19,7 @@ export class MvccOperationCounts {
   }
 
   /** Adds the counts of the store that this one replaces. */
-  takeOver(former: MvccOperationCounts): void {
+  takeOver(former: OperationCounts): void {
     this.ranges += former.ranges
     this.puts += former.puts
     this.deletes += former.deletes

@@ -3,13 +3,13 @@ import type { Init, PutRequest, PutResponse } from '../../../proto/generated/mes
 import { MvccError } from './errors.ts'
 import { NO_LEASE } from './history/key-value-bytes.ts'
 import { readKey } from './view.ts'
-import type { MvccWriteTxn } from './write.ts'
+import type { WriteTxn } from './write-txn.ts'
 
 /**
  * Checks a put against the state. Throws `leaseNotFound`, then `keyNotFound` if it keeps the value
  * or lease of a missing key.
  */
-export function refusePut(write: MvccWriteTxn, request: PutRequest): void {
+export function refusePut(write: WriteTxn, request: PutRequest): void {
   const { lease, ignoreLease, ignoreValue } = request
   if (lease !== NO_LEASE && !write.hasLease(lease)) throw new MvccError('leaseNotFound')
   if (!ignoreLease && !ignoreValue) return
@@ -18,7 +18,7 @@ export function refusePut(write: MvccWriteTxn, request: PutRequest): void {
 }
 
 /** Runs a put that {@link refusePut} let through. */
-export function runPut(write: MvccWriteTxn, request: PutRequest): Init<PutResponse> {
+export function runPut(write: WriteTxn, request: PutRequest): Init<PutResponse> {
   const key = bytesToLatin1(request.key)
   const { prevKv, ignoreLease, ignoreValue } = request
   if (prevKv || ignoreLease || ignoreValue) write.counts.ranges += 1

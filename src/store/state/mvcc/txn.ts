@@ -14,14 +14,14 @@ import type {
 import { holdAll, CompareKeyBudget } from './compare.ts'
 import { runDeleteRange } from './delete-range.ts'
 import { MvccError } from './errors.ts'
-import { countKeys } from './key-index/key-count.ts'
-import { KeySpanSet } from './key-spans.ts'
+import { countKeys } from './key-index/key-counter.ts'
+import { KeySpanSet } from './key-span-set.ts'
 import { ABOVE_ALL_KEYS } from './key-index/key-tree.ts'
 import { NO_LEASES } from './lease-view.ts'
 import { refusePut, runPut } from './put.ts'
 import { limitOf, range, type RangeAnswer } from './range/range.ts'
 import { keySpan, type MvccReadView } from './view.ts'
-import { MvccWriteTxn } from './write.ts'
+import { WriteTxn } from './write-txn.ts'
 
 /**
  * The keys that the compares of a logged transaction, or its ranges, may read unless it is wide.
@@ -68,7 +68,7 @@ export function isSerializableTxn(request: TxnRequest): boolean {
 /** Answers a read-only transaction from the state as it is. Throws as `txn` does. */
 export function readTxn(view: MvccReadView, request: TxnRequest): TxnAnswer {
   assert(isReadOnlyTxn(request), 'a transaction that writes goes through the log')
-  const write = new MvccWriteTxn(view, NO_LEASES)
+  const write = new WriteTxn(view, NO_LEASES)
   const reply = runTxn(write, request, wideKeysMax(view))
   write.countPiece()
   return reply
@@ -78,7 +78,7 @@ export function readTxn(view: MvccReadView, request: TxnRequest): TxnAnswer {
  * Runs a transaction whose form was checked. Every compare, nested ones too, is decided and every
  * refusal made before the first write, so it runs whole or not at all.
  */
-export function runTxn(write: MvccWriteTxn, request: TxnRequest, keysMax: number): TxnAnswer {
+export function runTxn(write: WriteTxn, request: TxnRequest, keysMax: number): TxnAnswer {
   const path = takenPath(write, request, new CompareKeyBudget(keysMax))
   refuseTxn(write, request, new TxnBranchWalk(path, keysMax), new KeySpanSet())
   // etcd counts the compares and the writes separately, so one compare and one put is no txn.
@@ -127,7 +127,7 @@ function branchOf(request: TxnRequest, taken: boolean): readonly RequestOp[] {
 
 /** `deleted` is what the operations so far will have deleted. */
 function refuseTxn(
-  write: MvccWriteTxn,
+  write: WriteTxn,
   request: TxnRequest,
   walk: TxnBranchWalk,
   deleted: KeySpanSet,
@@ -143,7 +143,7 @@ function refuseTxn(
   }
 }
 
-function refuseTxnPut(write: MvccWriteTxn, request: PutRequest, deleted: KeySpanSet): void {
+function refuseTxnPut(write: WriteTxn, request: PutRequest, deleted: KeySpanSet): void {
   refusePut(write, request)
   // etcd panics here on every member: an earlier delete removes what the put wants to keep.
   const keeps = request.ignoreValue || request.ignoreLease
@@ -166,7 +166,7 @@ function refuseRange(view: MvccReadView, request: RangeRequest, walk: TxnBranchW
 }
 
 function runBranch(
-  write: MvccWriteTxn,
+  write: WriteTxn,
   request: TxnRequest,
   walk: TxnBranchWalk,
 ): Omit<TxnAnswer, 'header'> {
@@ -175,7 +175,7 @@ function runBranch(
   return { succeeded, responses }
 }
 
-function runOp(write: MvccWriteTxn, op: RequestOp, walk: TxnBranchWalk): TxnOpAnswer {
+function runOp(write: WriteTxn, op: RequestOp, walk: TxnBranchWalk): TxnOpAnswer {
   if (op.requestRange !== undefined) return { responseRange: range(write, op.requestRange) }
   if (op.requestPut !== undefined) return { responsePut: runPut(write, op.requestPut) }
   if (op.requestDeleteRange !== undefined) {

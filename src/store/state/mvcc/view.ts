@@ -2,16 +2,16 @@ import { bytesToLatin1 } from '../../../base/index.ts'
 import type { KeyValue } from '../../../proto/generated/messages.ts'
 import { MvccError } from './errors.ts'
 import { readKeyValue } from './history/key-value-bytes.ts'
-import type { MvccKeyTree } from './key-index/key-tree.ts'
+import type { KeyTree } from './key-index/key-tree.ts'
 import type { MvccKeySpan } from './key-index/key-span.ts'
-import type { MvccOperationCounts } from './operation-counts.ts'
+import type { OperationCounts } from './operation-counts.ts'
 import type { HistoryPutReader } from './history/put-reader.ts'
-import type { HistoryPages } from './history/pages.ts'
+import type { HistoryPages } from './history/history-pages.ts'
 
 /** The state that a read sees: the store between writes, or the revision being written. */
 export interface MvccReadView {
   readonly pages: HistoryPages
-  readonly keys: MvccKeyTree
+  readonly keys: KeyTree
   /** The newest revision that the view sees. */
   readonly revision: number
   /** Revisions below are gone. -1: nothing was ever compacted. */
@@ -21,7 +21,7 @@ export interface MvccReadView {
   /** Revisions up to this one may lack records, because the backup did; 0 without a backup. */
   readonly restoredRevision: number
   /** Where operations through the view are counted. */
-  readonly counts: MvccOperationCounts
+  readonly counts: OperationCounts
 }
 
 /**

@@ -16,8 +16,8 @@ import {
   STOP_GRACE_MS,
 } from '../limits.ts'
 import { leaderOf, memberStatuses } from '../member-status.ts'
-import type { MemberDiskAndClockFaults } from './member-machine.ts'
-import type { ProxiedPeerNetwork } from './peer-network.ts'
+import type { MemberDiskAndClockFaults } from './member-disk-and-clock-faults.ts'
+import type { ProxiedPeerNetwork } from './proxied-peer-network.ts'
 import {
   endsProcess,
   type ChaosFaultKind,

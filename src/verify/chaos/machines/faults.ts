@@ -1,15 +1,15 @@
 import { durationText, errorText, sleep } from '../../../base/index.ts'
 import { transact } from '../../../kube/network/nft.ts'
-import { OWNED_NAME } from '../../../kube/network/policy/owned-copy.ts'
+import { OWNED_NAME } from '../../../kube/network/policy/flush-proof-policy-tables.ts'
 import { realClock } from '../../../os/index.ts'
 import { MAIN } from '../../../os/program/program-path.ts'
 import type { ClockSkews } from '../../judge/cluster/clock-skews.ts'
 import type { ScheduledFault } from '../faults/schedule.ts'
 import { CLOCK_MS_MAX } from '../limits.ts'
 import type { ChaosRunInterval } from '../service.ts'
-import { DISK, type ChaosHost, type ChaosHostProgram } from './host.ts'
+import { DISK, type ChaosHost, type ChaosHostProgram } from './chaos-host.ts'
 import type { MachineFault } from './schedule.ts'
-import type { ChaosMachineCluster } from './site.ts'
+import type { ChaosMachineCluster } from './chaos-machine-cluster.ts'
 
 const REPAIR_MS = 120_000
 const LOOK_MS = 100

@@ -2,7 +2,7 @@
 // that the judges depend neither on the cluster's network nor on its API.
 import { join } from 'node:path'
 import { loadArchive } from '../../../kube/addons/images/load-archive.ts'
-import { ImageStore } from '../../../kube/addons/images/store.ts'
+import { ImageStore } from '../../../kube/addons/images/image-store.ts'
 import { REGISTRY_DIR } from '../../../machines/layout/node-names.ts'
 import { writeLocalImage, type HostBuiltTestImage } from '../../workloads/local-image.ts'
 import { PROXY_IMAGE } from '../../../kube/addons/haproxy/container.ts'

@@ -1,6 +1,6 @@
 // What pods leave on a machine if nobody cleans up.
 import { OWN_SOCKET } from '../../../machines/containerd/own-containerd.ts'
-import { DISK, type ChaosHost } from './host.ts'
+import { DISK, type ChaosHost } from './chaos-host.ts'
 
 /** Shell commands that list one kind of thing, a line each. */
 const LISTS = {

@@ -1,7 +1,7 @@
 // The judges of what happened on the machines themselves. Pure. `judge/cluster` has those of the
 // objects.
 import type { InjectedMachineFault } from './faults.ts'
-import type { AcknowledgedVolumeRecord } from './traffic.ts'
+import type { AcknowledgedVolumeRecord } from './node-port-traffic.ts'
 
 /** A request that passed just before the repair is noted a little later. */
 const NOTE_DELAY_MS = 1000

@@ -9,7 +9,7 @@ import {
   type TimelineStateChange,
 } from './result.ts'
 import { laneOf } from './schedule.ts'
-import type { NodePortRequest } from './traffic.ts'
+import type { NodePortRequest } from './node-port-traffic.ts'
 import { ENTRANCES } from './budgets.ts'
 
 const SLICES_MAX = 300

@@ -6,7 +6,7 @@ import type { InjectedMachineFault } from './faults.ts'
 import { roundsText, type FaultDetectionResult } from './health/judge.ts'
 import { isAfterFlush, type ChaosPodLifecycleEvent, type TimedViolation } from './judges.ts'
 import { laneOf, MACHINE_FAULT_KINDS, type MachineFault } from './schedule.ts'
-import type { NodePortRequest } from './traffic.ts'
+import type { NodePortRequest } from './node-port-traffic.ts'
 
 /** A change of what a lane of the timeline shows. */
 export interface TimelineStateChange {

@@ -1,14 +1,14 @@
 import { copyFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { errorText } from '../../../base/index.ts'
-import { ChaosArtifacts } from '../report/artifacts.ts'
+import { ChaosArtifacts } from '../report/chaos-artifacts.ts'
 import { TIMELINE_FILE } from '../report/timeline-evidence.ts'
 import { verdictOf } from '../result.ts'
 import { machinePage } from './page.ts'
 import { countsOf, missingEvidence, type MachineChaosResult } from './result.ts'
 import { SERVICE_LOG } from './service-manager.ts'
-import { ChaosMachineCluster, type ChaosMachineClusterSpec } from './site.ts'
-import { MachineChaosTrial, type MachineChaosTrialOptions } from './trial.ts'
+import { ChaosMachineCluster, type ChaosMachineClusterSpec } from './chaos-machine-cluster.ts'
+import { MachineChaosTrial, type MachineChaosTrialOptions } from './machine-chaos-trial.ts'
 
 /** Options of {@link runMachineChaos}. */
 export interface MachineChaosOptions extends ChaosMachineClusterSpec, MachineChaosTrialOptions {

@@ -7,7 +7,7 @@ import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
 import { askToMove } from '../../../machines/volumes/move.ts'
 import type { ScheduledFault } from '../faults/schedule.ts'
-import { DISK, type ChaosHost } from './host.ts'
+import { DISK, type ChaosHost } from './chaos-host.ts'
 import type { MachineFault } from './schedule.ts'
 import { LEDGER_CLAIM, LEDGERS, NAMESPACE, type WorkloadObjectDraft } from './workloads.ts'
 

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { OperationRecord, JudgedWatchHistory } from '../../judge/index.ts'
 import type { InjectedFault, TimelineMilestone } from '../faults/fault-runner.ts'
-import type { MemberConditionChange } from '../monitor.ts'
+import type { MemberConditionChange } from '../chaos-member-monitor.ts'
 import { readLines } from '../rejudge.ts'
 import { missingEvidence, type ChaosResult } from '../result.ts'
 

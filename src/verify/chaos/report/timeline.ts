@@ -5,7 +5,7 @@ import {
   type JudgedWatchHistory,
 } from '../../judge/index.ts'
 import type { InjectedFault } from '../faults/fault-runner.ts'
-import type { MemberConditionChange } from '../monitor.ts'
+import type { MemberConditionChange } from '../chaos-member-monitor.ts'
 import { MACHINE_FAULTS, NETWORK_FAULTS, type ChaosFaultKind } from '../faults/schedule.ts'
 import { lengthOf, steadyLoad, writeGaps, type ChaosRunInterval } from '../service.ts'
 import { faultLabel } from './fault-words.ts'

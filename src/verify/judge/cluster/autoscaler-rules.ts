@@ -2,7 +2,7 @@ import { Deployment } from '../../../kube/api/generated/apps.ts'
 import { HorizontalPodAutoscaler } from '../../../kube/api/generated/autoscaling.ts'
 import { amountsOf } from '../../../kube/api/objects/requests.ts'
 import type { KubeInvariantCheck, FoundAndWantedValues } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 /** No change of replicas leaves the bounds of the Deployment's autoscaler, which never change. */
 export function* judgeAutoscaling(

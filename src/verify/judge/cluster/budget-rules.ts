@@ -9,7 +9,7 @@ import {
   type KubeObjectHistory,
   type ObjectLifetime,
   type ObjectTransition,
-} from './history.ts'
+} from './kube-object-history.ts'
 import { atDeletion, disruptionOf, isHealthy } from './pod-facts.ts'
 
 /** No cache of a run lags by more than this. */

@@ -4,7 +4,7 @@ import {
   type KubeObjectHistory,
   type ObjectLifetime,
   type ObjectTransition,
-} from './history.ts'
+} from './kube-object-history.ts'
 
 /**
  * The rules of a cluster.

@@ -2,7 +2,7 @@ import { DaemonSet } from '../../../kube/api/generated/apps.ts'
 import { Node, Pod } from '../../../kube/api/generated/core.ts'
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { beginsDeletion, isLiving, versionsInUse, type KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory, ObjectLifetime, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectLifetime, ObjectTransition } from './kube-object-history.ts'
 import { isDeletedByOwner, isKnownAvailable, wasReady } from './pod-facts.ts'
 
 const UNREACHABLE = 'node.kubernetes.io/unreachable'

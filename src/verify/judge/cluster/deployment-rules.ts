@@ -8,7 +8,7 @@ import {
   type KubeObjectHistory,
   type ObjectLifetime,
   type ObjectTransition,
-} from './history.ts'
+} from './kube-object-history.ts'
 
 const DESIRED = 'deployment.kubernetes.io/desired-replicas'
 

@@ -3,7 +3,7 @@ import { ResourceClaim } from '../../../kube/api/generated/resource.ts'
 import { isTerminal } from '../../../kube/api/objects/pods.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import type { KubeInvariantCheck, FoundAndWantedValues } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 /** No device is in two claims, and a claim keeps its devices while a pod may run on them. */
 export function* judgeAllocation(

@@ -6,7 +6,7 @@
  * sees its own writes. The rules assume that users evict pods and never delete one, and that they
  * delete no ReplicaSet or ConfigMap.
  */
-export { KubeInvariantJudge } from './cluster-judge.ts'
-export type { LeaderElectedWrite } from './fence-rules.ts'
-export type { ObservedObjectWrite } from './history.ts'
+export { KubeInvariantJudge } from './kube-invariant-judge.ts'
+export type { LeaderElectedWrite } from './leader-fencing-judge.ts'
+export type { ObservedObjectWrite } from './kube-object-history.ts'
 export { showObject } from './show-object.ts'

@@ -4,7 +4,7 @@ import { isTrue } from '../../../kube/api/objects/conditions.ts'
 import { isActive, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
 import { isLiving, type KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 /** A Job's counters never fall, and never exceed the pods and indexes that really finished. */
 export function* judgeJobCounts(

@@ -1,6 +1,6 @@
 import { Namespace } from '../../../kube/api/generated/core.ts'
 import { isLiving, type KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 /** A namespace goes only when it is empty, and nothing is created in it once its deletion began. */
 export function* judgeNamespace(

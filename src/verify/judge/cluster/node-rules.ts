@@ -4,7 +4,7 @@ import { tolerates } from '../../../kube/api/objects/taints.ts'
 import { nanoOf } from '../../../kube/api/quantity.ts'
 import { beginsDeletion, sumOf, type KubeInvariantCheck } from './check.ts'
 import type { ClockSkews } from './clock-skews.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 import { disruptionOf } from './pod-facts.ts'
 
 /** The pods on a node fit it after each binding. A pod holds its share until it has stopped. */

@@ -2,7 +2,7 @@ import { ReplicaSet } from '../../../kube/api/generated/apps.ts'
 import { ConfigMap, Namespace, Pod } from '../../../kube/api/generated/core.ts'
 import { isDeleting, type KubeObject } from '../../../kube/api/objects/resource.ts'
 import { beginsDeletion, isLiving, versionsInUse, type KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory, ObjectLifetime, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectLifetime, ObjectTransition } from './kube-object-history.ts'
 import { isDeletedByOwner } from './pod-facts.ts'
 
 /**

@@ -2,7 +2,7 @@ import { Node, Pod, type PodAffinityTerm } from '../../../kube/api/generated/cor
 import { isActive } from '../../../kube/api/objects/pods.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import type { KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 type AffinityTermScope = Pick<PodAffinityTerm, 'labelSelector' | 'topologyKey'>
 

@@ -4,7 +4,7 @@ import { conditionOf, isTrue } from '../../../kube/api/objects/conditions.ts'
 import { isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
 import { isDeleting } from '../../../kube/api/objects/resource.ts'
 import { isLiving } from './check.ts'
-import { stateAt, type KubeObjectHistory, type ObjectLifetime } from './history.ts'
+import { stateAt, type KubeObjectHistory, type ObjectLifetime } from './kube-object-history.ts'
 
 /** Whether the pod was ready at any time, so that a stale cache may still show it so. */
 export function wasReady({ versions }: ObjectLifetime<Pod>): boolean {

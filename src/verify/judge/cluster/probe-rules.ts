@@ -1,7 +1,7 @@
 import { Pod } from '../../../kube/api/generated/core.ts'
 import { isReady, isTerminal } from '../../../kube/api/objects/pods.ts'
 import type { KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory } from './history.ts'
+import type { KubeObjectHistory } from './kube-object-history.ts'
 
 /** In the end, each pod with probes on a simulated node is as its annotations make them answer. */
 export function settledProbes(history: KubeObjectHistory): readonly KubeInvariantCheck[] {

@@ -3,7 +3,7 @@ import { isActive } from '../../../kube/api/objects/pods.ts'
 import { amountsOf, podRequests } from '../../../kube/api/objects/requests.ts'
 import type { KubeObject } from '../../../kube/api/objects/resource.ts'
 import { sumOf, type KubeInvariantCheck, type FoundAndWantedValues } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 /** The limits that are judged, by the kind that they count. */
 const LIMITS: Readonly<Record<string, readonly string[]>> = {

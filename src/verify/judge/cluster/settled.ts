@@ -10,7 +10,7 @@ import { hasLabels, selectorMatches } from '../../../kube/api/objects/selectors.
 import { settledAutoscaler } from './autoscaler-rules.ts'
 import { expectations, type KubeInvariantCheck, type FoundAndWantedValues } from './check.ts'
 import { settledClaim } from './device-rules.ts'
-import { exists, type KubeObjectHistory } from './history.ts'
+import { exists, type KubeObjectHistory } from './kube-object-history.ts'
 import { isHealthy } from './pod-facts.ts'
 import { settledProbes } from './probe-rules.ts'
 import { settledQuota } from './quota-rules.ts'

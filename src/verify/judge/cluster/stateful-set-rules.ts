@@ -5,7 +5,7 @@ import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
 import { beginsDeletion, isLiving, versionsInUse, type KubeInvariantCheck } from './check.ts'
-import type { KubeObjectHistory, ObjectLifetime, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectLifetime, ObjectTransition } from './kube-object-history.ts'
 import { isDeletedByOwner, isKnownAvailable, wasReady } from './pod-facts.ts'
 
 /** A StatefulSet has one pod per ordinal, and creates and deletes its pods in order. */

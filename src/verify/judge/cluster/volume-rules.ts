@@ -3,7 +3,7 @@ import { VolumeAttachment } from '../../../kube/api/generated/storage.ts'
 import { isTerminal } from '../../../kube/api/objects/pods.ts'
 import { claimNamesOf } from '../../../kube/api/objects/volumes.ts'
 import type { KubeInvariantCheck, FoundAndWantedValues } from './check.ts'
-import type { KubeObjectHistory, ObjectTransition } from './history.ts'
+import type { KubeObjectHistory, ObjectTransition } from './kube-object-history.ts'
 
 /** A volume for one node never has two attachments. */
 export function* judgeAttachment(

@@ -3,7 +3,7 @@ import { Service, type Secret } from '../../../kube/api/generated/core.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { selectorMatches } from '../../../kube/api/objects/selectors.ts'
 import type { KubeInvariantCheck } from './check.ts'
-import { exists, type KubeObjectHistory, type ObjectTransition } from './history.ts'
+import { exists, type KubeObjectHistory, type ObjectTransition } from './kube-object-history.ts'
 
 /** An API server whose cache lags may not know a younger webhook, as in Kubernetes. */
 const KNOWN_MS = 20_000

@@ -1,9 +1,9 @@
 import { between, chance, pick } from '../draw.ts'
 import { strike, type MemberSimFaultKind, type UndoFault } from '../members/fault-kinds.ts'
-import type { SimWorld } from '../world.ts'
+import type { SimWorld } from '../sim-world.ts'
 import type { SimKubeCluster } from './kube-cluster.ts'
-import type { SimKubeProcess } from './kube-process.ts'
-import type { SimApiLink } from './link.ts'
+import type { SimKubeProcess } from './sim-kube-process.ts'
+import type { SimApiLink } from './sim-api-link.ts'
 
 /** The context in which a fault is injected. */
 export interface KubeSimFaultContext {

@@ -3,7 +3,7 @@ import { nodeUser } from '../../../kube/apiserver/authz/node/node-user.ts'
 import { inMemoryTransport, type ApiRequestPipeline } from '../../../kube/apiserver/index.ts'
 // The API server imports this on first use. Reading the file then would be real I/O within a run.
 // oxlint-disable-next-line import/no-unassigned-import
-import '../../../kube/apiserver/resource-metrics/metrics-api.ts'
+import '../../../kube/apiserver/resource-metrics/resource-metrics-api.ts'
 import type { KubeTransport } from '../../../kube/client/transport.ts'
 import type { KubeClientDeps } from '../../../kube/client/deps.ts'
 import { reportGone } from '../../../kube/control-plane/departures.ts'
@@ -18,12 +18,12 @@ import {
 } from '../../workloads/cluster/index.ts'
 import { chance, pick } from '../draw.ts'
 import type { SimHost } from '../host.ts'
-import { SimMemberCluster } from '../members/cluster.ts'
+import { SimMemberCluster } from '../members/sim-member-cluster.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
-import type { SimWorld } from '../world.ts'
-import { SimKubeProcess } from './kube-process.ts'
+import type { SimWorld } from '../sim-world.ts'
+import { SimKubeProcess } from './sim-kube-process.ts'
 import { notingWrites } from './leader-writes.ts'
-import { bare, type SimApiLink, type SimApiRoute } from './link.ts'
+import { bare, type SimApiLink, type SimApiRoute } from './sim-api-link.ts'
 
 /** What a cluster consists of. */
 export interface SimClusterShape {

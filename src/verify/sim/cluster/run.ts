@@ -11,9 +11,9 @@ import { RandomKubeUserWorkload, followStore } from '../../workloads/cluster/ind
 import type { UndoFault } from '../members/fault-kinds.ts'
 import type { SimSeedReport } from '../seed-threads.ts'
 import { SimFailure } from '../sim-failure.ts'
-import { createWorld, type SimWorld } from '../world.ts'
+import { createWorld, type SimWorld } from '../sim-world.ts'
 import { cutOff } from './fault-kinds.ts'
-import { KubeSimFaultInjector } from './faults.ts'
+import { KubeSimFaultInjector } from './kube-sim-fault-injector.ts'
 import { SimKubeCluster } from './kube-cluster.ts'
 import type { KubeSimRunOptions } from './profile.ts'
 

@@ -2,8 +2,8 @@
 import { chance, errorText, pick } from '../../../base/index.ts'
 import { chosenTargets } from '../../../kube/network/proxy/service-rules.ts'
 import type { ModelSeedResult } from '../model-command.ts'
-import { createWorld } from '../world.ts'
-import { SimLan, type FailoverSimNode } from './sim-lan.ts'
+import { createWorld } from '../sim-world.ts'
+import { SimLan, type FailoverSimNode } from './failover-sim-node.ts'
 
 const FAULTS_PER_SEED = 6
 const LOOK_MS = 250

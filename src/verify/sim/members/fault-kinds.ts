@@ -1,8 +1,8 @@
 import { NOBODY } from '../../../store/raft/core/index.ts'
 import { DAMAGES } from '../../../store/member/disk/memory/index.ts'
 import { between, chance, pick, shuffled } from '../draw.ts'
-import type { SimMemberCluster } from './cluster.ts'
-import type { SimWorld } from '../world.ts'
+import type { SimMemberCluster } from './sim-member-cluster.ts'
+import type { SimWorld } from '../sim-world.ts'
 
 /** The machine on which all clients run. */
 export const CLIENTS = 'clients'

@@ -1,8 +1,8 @@
 import { seededRandom, type Random } from '../../../base/index.ts'
 import { between, chance, pick } from '../draw.ts'
-import type { SimBackupPlan } from './backups.ts'
+import type { SimBackupPlan } from './sim-backups.ts'
 import { DAMAGING_FAULTS, driftOf, SAFE_MODE_FAULTS, STEADY_FAULTS } from './fault-kinds.ts'
-import { WORKLOADS, type SimWorkloadName } from './load.ts'
+import { WORKLOADS, type SimWorkloadName } from './member-sim-workload.ts'
 import type { MemberSimRunOptions } from './run.ts'
 
 /** Each of these is in half of the runs. The other workloads are drawn separately. */

@@ -5,14 +5,14 @@ import {
   planRestore,
   replay,
 } from '../../../store/backup/changes/index.ts'
-import { EtcdDatabaseReader, writeSnapshot } from '../../../store/snapshot/index.ts'
+import { EtcdDatabase, writeSnapshot } from '../../../store/snapshot/index.ts'
 import { errorText, seededRandom, type Clock, type Random } from '../../../base/index.ts'
 import { SUM_BYTES } from '../../../store/snapshot/index.ts'
 import { shuffled } from '../draw.ts'
-import type { SimWorld } from '../world.ts'
-import type { SimBackups } from './backups.ts'
-import { MemoryBucket } from './bucket.ts'
-import type { SimMemberCluster } from './cluster.ts'
+import type { SimWorld } from '../sim-world.ts'
+import type { SimBackups } from './sim-backups.ts'
+import { MemoryBucket } from './memory-bucket.ts'
+import type { SimMemberCluster } from './sim-member-cluster.ts'
 import { keysOfMember, recordsOfMember, stateOfSnapshot } from './store-states.ts'
 import type { StoreStateText } from './store-states.ts'
 
@@ -146,7 +146,7 @@ function difference(restored: string | number, wanted: string | number = ''): st
   ].join('\n')
 }
 
-function readerOf(file: Buffer): EtcdDatabaseReader {
+function readerOf(file: Buffer): EtcdDatabase {
   const read = (at: number, bytes: number): Uint8Array => file.subarray(at, at + bytes)
-  return new EtcdDatabaseReader({ bytes: file.length - SUM_BYTES, read })
+  return new EtcdDatabase({ bytes: file.length - SUM_BYTES, read })
 }

@@ -1,5 +1,5 @@
 // The contents of a store as text, from a running member and from a snapshot file.
-import type { EtcdDatabaseReader } from '../../../store/snapshot/index.ts'
+import type { EtcdDatabase } from '../../../store/snapshot/index.ts'
 import { bytesToLatin1 } from '../../../base/index.ts'
 import type { RunningMember } from '../../../store/member/index.ts'
 import type { KeyValue, Permission } from '../../../proto/index.ts'
@@ -28,7 +28,7 @@ export function recordsOfMember({ auth, lessor }: RunningMember): string {
 }
 
 /** Throws if a key has a lease that the file lacks. */
-export function stateOfSnapshot(backup: EtcdDatabaseReader): StoreStateText {
+export function stateOfSnapshot(backup: EtcdDatabase): StoreStateText {
   const live = new Map<string, KeyValue>()
   for (const { isDelete, kv } of backup.writes()) {
     if (isDelete) live.delete(bytesToLatin1(kv.key))

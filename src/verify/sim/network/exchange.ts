@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events'
 import { errorText, KeelsonError, NetworkError } from '../../../base/index.ts'
-import { SimUploadStream } from './chunk-stream.ts'
-import type { BreakableSimConnection, SimNetworkFabric, SimListener } from './fabric.ts'
-import type { SimProcessRun } from '../life.ts'
+import { SimUploadStream } from './sim-upload-stream.ts'
+import type { BreakableSimConnection, SimNetworkFabric, SimListener } from './sim-network-fabric.ts'
+import type { SimProcessRun } from '../sim-process-run.ts'
 
 /** A call's destination: a listener, a refused connection, or no response at all. */
 export type SimCallDestination = SimListener | 'refused' | 'silent'

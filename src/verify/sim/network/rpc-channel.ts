@@ -13,7 +13,7 @@ import {
 } from '../../../rpc/index.ts'
 import type { SimHost } from '../host.ts'
 import { STREAM_CALLS } from './rpc-server.ts'
-import { SimStreamQueue } from './stream-queue.ts'
+import { SimStreamQueue } from './sim-stream-queue.ts'
 import { packCall, packOpening, unpackStream } from './stream-wire.ts'
 
 /** A client's channel to one endpoint over the simulated network. */

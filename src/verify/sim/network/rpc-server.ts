@@ -14,7 +14,7 @@ import {
   type UnaryHandler,
 } from '../../../rpc/index.ts'
 import type { SimHost } from '../host.ts'
-import { SimStreamQueue } from './stream-queue.ts'
+import { SimStreamQueue } from './sim-stream-queue.ts'
 import { packStream, unpackCall, unpackOpening } from './stream-wire.ts'
 
 /** The network calls that implement a stream. */

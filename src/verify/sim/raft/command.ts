@@ -1,7 +1,7 @@
 import { runRaftSeed, type RaftRunResult } from './run.ts'
 import { runRaftSeeds, type RaftRunsSummary } from './runs.ts'
 import { print, printJson, showCounts, showProgress } from '../show-run.ts'
-import { SimRunTrace } from '../trace.ts'
+import { SimRunTrace } from '../sim-run-trace.ts'
 
 /** Lines of a full trace; a run has some tens of thousands. */
 const TRACE_LINES = 1_000_000

@@ -1,7 +1,7 @@
 import type { Random } from '../../../base/index.ts'
 import type { MemberId, Message, Raft } from '../../../store/raft/core/index.ts'
-import type { SimProcessRun } from '../life.ts'
-import type { RaftChecker } from './checker.ts'
+import type { SimProcessRun } from '../sim-process-run.ts'
+import type { RaftChecker } from './raft-checker.ts'
 import type { RaftSimProfile } from './profile.ts'
 
 /** What a simulated member needs from its cluster. */

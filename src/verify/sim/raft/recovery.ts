@@ -1,7 +1,7 @@
-import { isListed, showConf } from './checker.ts'
+import { isListed, showConf } from './raft-checker.ts'
 import type { SimRaftCluster } from './cluster.ts'
-import type { RaftLoad } from './load.ts'
-import type { SimRaftMember } from './member.ts'
+import type { RaftLoad } from './raft-load.ts'
+import type { SimRaftMember } from './sim-raft-member.ts'
 import { TICK } from './profile.ts'
 import { SimFailure } from '../sim-failure.ts'
 

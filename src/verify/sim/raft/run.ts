@@ -1,10 +1,10 @@
 import { SimRaftCluster } from './cluster.ts'
 import type { SimRaftClusterOptions } from './cluster.ts'
-import { RaftFaultInjector } from './faults.ts'
-import { RaftLoad } from './load.ts'
+import { RaftFaultInjector } from './raft-fault-injector.ts'
+import { RaftLoad } from './raft-load.ts'
 import { recover } from './recovery.ts'
 import { SimFailure } from '../sim-failure.ts'
-import { SimRunTrace } from '../trace.ts'
+import { SimRunTrace } from '../sim-run-trace.ts'
 
 /** Trace lines that a failure shows. */
 const RECENT_LINES = 60

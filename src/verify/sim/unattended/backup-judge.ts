@@ -1,9 +1,9 @@
 import { readAll } from '../../../store/backup/archive/index.ts'
 import { ownerOf } from '../../../store/snapshot/index.ts'
 import { backupsInOrder, generationsOf } from '../../../store/backup/changes/index.ts'
-import { MemoryBucket } from '../members/bucket.ts'
+import { MemoryBucket } from '../members/memory-bucket.ts'
 import { markOf, marksIn } from './copy-judge.ts'
-import type { SimSite } from './site.ts'
+import type { SimSite } from './sim-site.ts'
 
 /** Checks that the backups which `history` and `rewind` may read hold no write of another site. */
 export async function judgeBackups(site: SimSite): Promise<readonly string[]> {

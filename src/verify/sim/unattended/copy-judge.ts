@@ -1,5 +1,5 @@
 import { bytesToLatin1, EMPTY_BYTES } from '../../../base/index.ts'
-import type { SimPlace, SimSite } from './site.ts'
+import type { SimPlace, SimSite } from './sim-site.ts'
 
 const MARK = /<write [a-z]+-\d+>/g
 

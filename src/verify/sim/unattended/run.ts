@@ -3,11 +3,11 @@
 import { errorText, seededRandom, type Random } from '../../../base/index.ts'
 import { between, chance, pick } from '../draw.ts'
 import type { ModelSeedResult } from '../model-command.ts'
-import { createWorld, type SimWorld } from '../world.ts'
+import { createWorld, type SimWorld } from '../sim-world.ts'
 import { judgeBackups } from './backup-judge.ts'
 import { CopyJudge, markOf } from './copy-judge.ts'
 import { judgeService } from './service-judge.ts'
-import { SimSite, type SimPlace } from './site.ts'
+import { SimSite, type SimPlace } from './sim-site.ts'
 import { STEPS, write, type SiteLife, type StepName } from './steps.ts'
 
 const STEPS_MAX = 8

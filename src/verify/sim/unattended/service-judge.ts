@@ -4,7 +4,7 @@ import { judgeMembers } from '../../../store/health/quorum.ts'
 import type { EndpointStatus } from '../../../store/health/store.ts'
 import type { SimHost } from '../host.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
-import { peerUrl, type SimMachine, type SimSite } from './site.ts'
+import { peerUrl, type SimMachine, type SimSite } from './sim-site.ts'
 
 const CALL = { timeoutMs: 3_000 }
 

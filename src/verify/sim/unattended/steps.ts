@@ -2,9 +2,9 @@ import type { Random } from '../../../base/index.ts'
 import type { MemoryDiskImage } from '../../../store/member/disk/memory/index.ts'
 import type { MembershipRequest, RunningMember } from '../../../store/member/index.ts'
 import { between, pick, shuffled } from '../draw.ts'
-import type { SimWorld } from '../world.ts'
+import type { SimWorld } from '../sim-world.ts'
 import type { CopyJudge } from './copy-judge.ts'
-import { peerUrl, type SimMachine, type SimSite } from './site.ts'
+import { peerUrl, type SimMachine, type SimSite } from './sim-site.ts'
 
 const MACHINES_MAX = 6
 

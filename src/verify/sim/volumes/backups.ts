@@ -10,10 +10,10 @@ import {
   expiredSnapshots,
   nextSaved,
 } from '../../../machines/backups/repository/retention.ts'
-import type { VolumeSimJudge, SimBackupContents, VolumeWriteBitset } from './judge.ts'
+import type { VolumeSimJudge, SimBackupContents, VolumeWriteBitset } from './volume-sim-judge.ts'
 import { AT, LATE_MS_MAX, type SimStoreBackup } from './sim-api.ts'
-import type { VolumeSimEnvironment } from './node-volume.ts'
-import type { SingleVolumeSimNode } from './storm-node.ts'
+import type { VolumeSimEnvironment } from './sim-node-volume.ts'
+import type { SingleVolumeSimNode } from './single-volume-sim-node.ts'
 
 const OWNER = { clusterId: '0123456789abcdef', identity: undefined }
 const PLACE = 'the repository'

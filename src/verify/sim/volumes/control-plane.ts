@@ -15,7 +15,7 @@ import { VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import type { InformerCacheReader } from '../../../kube/client/cache/view.ts'
 import type { Write } from '../../../kube/client/runner/writes.ts'
 import type { SimHost } from '../host.ts'
-import type { VolumeSimEnvironment } from './node-volume.ts'
+import type { VolumeSimEnvironment } from './sim-node-volume.ts'
 import { API, AT, type VolumeSimKubeApi, type VolumeSimNetwork } from './sim-api.ts'
 
 const NOT_READY_MS = 25_000

@@ -9,7 +9,7 @@ import { reportOf } from '../../../kube/api/objects/volume-placement.ts'
 import { evict } from './control-plane.ts'
 import { API, AT, LATE_MS_MAX, type VolumeSimMessageFault } from './sim-api.ts'
 import { PLACER, type SingleVolumeSimCluster } from './volume-cluster.ts'
-import type { SingleVolumeSimNode } from './storm-node.ts'
+import type { SingleVolumeSimNode } from './single-volume-sim-node.ts'
 
 /** Resolves when it is over. */
 export type VolumeSimFault = (

@@ -1,7 +1,7 @@
 // Storms of faults on one volume, and single faults that have a rule of their own.
 import { chance, errorText, pick } from '../../../base/index.ts'
 import type { ModelSeedResult } from '../model-command.ts'
-import { createWorld } from '../world.ts'
+import { createWorld } from '../sim-world.ts'
 import {
   askForThirdNode,
   declareOff,
@@ -12,7 +12,7 @@ import {
 import { runLife } from './lives/run.ts'
 import { API, LATE_MS_MAX } from './sim-api.ts'
 import { PLACER, SingleVolumeSimCluster } from './volume-cluster.ts'
-import type { SingleVolumeSimNode } from './storm-node.ts'
+import type { SingleVolumeSimNode } from './single-volume-sim-node.ts'
 
 const STORMS_PER_SEED = 2
 const DISTURBANCES_PER_STORM = 14

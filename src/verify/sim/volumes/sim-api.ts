@@ -7,7 +7,7 @@ import { ApiRefusal } from '../../../kube/client/api-client.ts'
 import type { InformerCacheReader } from '../../../kube/client/cache/view.ts'
 import type { JsonValue } from '../../../proto/index.ts'
 import type { SimHost } from '../host.ts'
-import type { SimWorld } from '../world.ts'
+import type { SimWorld } from '../sim-world.ts'
 import { RESTORE_BUMP } from '../../../base/backups/restore-bump.ts'
 
 /** The name of the volume, and of its claim, its placement and its pod. */

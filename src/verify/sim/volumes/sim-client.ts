@@ -10,7 +10,7 @@ import { KubeClient } from '../../../kube/client/kube-client.ts'
 import type { JsonObject } from '../../../proto/index.ts'
 import type { SimHost } from '../host.ts'
 import { evict } from './control-plane.ts'
-import type { VolumeSimEnvironment } from './node-volume.ts'
+import type { VolumeSimEnvironment } from './sim-node-volume.ts'
 import { API, type VolumeSimKubeApi } from './sim-api.ts'
 
 const SERVED: readonly Resource[] = [

@@ -18,7 +18,7 @@ import type {
   SimVolumeDisk,
   VolumeSimJudgeHooks,
   VolumeWriteBitset,
-} from './judge.ts'
+} from './volume-sim-judge.ts'
 
 /** The content travels in the request. */
 const NO_PIPES = {} as CopyProcessPipes

@@ -5,6 +5,9 @@
  * Like objects/, it has its own entry point because it loads the API server's code.
  */
 export { ACTIVITIES, type KubeUserActivity } from './activities.ts'
-export { RandomKubeUserWorkload, type KubeUserWorkloadOptions } from './cluster-users.ts'
+export {
+  RandomKubeUserWorkload,
+  type KubeUserWorkloadOptions,
+} from './random-kube-user-workload.ts'
 export { clientDeps, directTransport, holderOf, startControlPlane } from './components.ts'
 export { followStore } from './store-feed.ts'

@@ -3,4 +3,4 @@
  *
  * It has its own entry point because it loads the API server's code, which takes half a second.
  */
-export { ObjectStorageWorkload } from './object-load.ts'
+export { ObjectStorageWorkload } from './object-storage-workload.ts'

@@ -1,6 +1,6 @@
 // One round of what users do. Each round has new names, so that a map by name shows its leak.
 import { FILES } from '../../../../src/machines/layout/machine-dir.ts'
-import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
+import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
 
 /** Its arguments are the round's name, its objects, and its custom object. */

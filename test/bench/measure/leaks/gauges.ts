@@ -3,7 +3,7 @@ import {
   DISK,
   type ChaosHost,
   type ChaosHostProcess,
-} from '../../../../src/verify/chaos/machines/host.ts'
+} from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import { PROBE_SIGNAL } from '../../../../src/verify/chaos/soak/probe.ts'
 import { PROBE_FILE, type Reading } from './probe-file.ts'
 

@@ -5,7 +5,10 @@ import type { Client } from '../../../../src/client/index.ts'
 import { findProgram, realClock } from '../../../../src/os/index.ts'
 import { method } from '../../../../src/proto/index.ts'
 import { CONSOLE_PORT } from '../../../../src/console/process/loopback.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { showGrowth } from '../../../../src/verify/chaos/soak/growth.ts'
 import type { Measurement } from '../measurement.ts'
 import { churn } from './churn.ts'

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import t, { test } from 'tap'
 import type { MachineChaosResult } from '../../../../src/verify/chaos/machines/result.ts'
-import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { MAIN, temporaryDir } from '../../../harness/processes.ts'
 
 t.setTimeout(1_200_000)

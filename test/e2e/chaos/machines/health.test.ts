@@ -7,7 +7,7 @@ import {
   namingOf,
   remains,
 } from '../../../../src/verify/chaos/machines/health/judge.ts'
-import { siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import { siteObstacle } from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { keelson } from '../../../harness/run-keelson.ts'
 import { temporaryDir } from '../../../harness/processes.ts'
 import { notChecked } from '../../../../src/base/health/finding.ts'

@@ -8,9 +8,12 @@ import {
   makeDisk,
   mountDiskScript,
 } from '../../../../src/verify/chaos/machines/disk.ts'
-import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
+import { DISK, type ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { writeLocalImage } from '../../../../src/verify/workloads/local-image.ts'
 import { eventually } from '../../../harness/until.ts'
 

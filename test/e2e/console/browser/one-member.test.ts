@@ -8,11 +8,14 @@ import { latin1ToBytes, SILENT_LOG, type Clock } from '../../../../src/base/inde
 import { connect, op, prefix } from '../../../../src/client/index.ts'
 import type { ConsoleSessionInfo } from '../../../../src/console/protocol/index.ts'
 import { ConsoleServer } from '../../../../src/console/server/index.ts'
-import { SESSION_MS } from '../../../../src/console/server/session/sessions.ts'
+import { SESSION_MS } from '../../../../src/console/server/session/console-sessions.ts'
 import { realClock } from '../../../../src/os/index.ts'
 import { method, PermissionType } from '../../../../src/proto/index.ts'
 import { bindTcp } from '../../../../src/rpc/index.ts'
-import { LINK_MINUTES, OneTimeConsoleLinks } from '../../../../src/console/process/links.ts'
+import {
+  LINK_MINUTES,
+  OneTimeConsoleLinks,
+} from '../../../../src/console/process/one-time-console-links.ts'
 import { ConsoleClient } from '../../../console/server/console-client.ts'
 import { makeCertificates } from '../../../harness/certificates.ts'
 import { temporaryDir } from '../../../harness/processes.ts'

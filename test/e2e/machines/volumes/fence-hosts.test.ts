@@ -5,8 +5,11 @@ import { join } from 'node:path'
 import { test } from 'tap'
 import { quote } from '../../../../src/base/index.ts'
 import { findProgram } from '../../../../src/os/index.ts'
-import { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import { ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 
 const SYSTEMD = '/lib/systemd/systemd'
 const FENCE = new URL(

@@ -5,8 +5,11 @@ import {
   PersistentVolumeClaim,
   Pod,
 } from '../../../../src/kube/api/generated/core.ts'
-import { DISK_MOUNT, type ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import { DISK_MOUNT, type ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { DRIVER_DIR, KUBECONFIG, ORDINAL, Store } from './store.ts'
 import { eventually } from '../../../harness/until.ts'
 

@@ -10,9 +10,9 @@ import {
   DISK,
   type ChaosHost,
   type ChaosHostProgram,
-} from '../../../../src/verify/chaos/machines/host.ts'
+} from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import { IMAGES } from '../../../../src/verify/chaos/machines/images.ts'
-import type { ChaosMachineCluster } from '../../../../src/verify/chaos/machines/site.ts'
+import type { ChaosMachineCluster } from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { isAlive } from '../../../harness/processes.ts'
 import { eventually } from '../../../harness/until.ts'
 

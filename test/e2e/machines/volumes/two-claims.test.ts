@@ -4,9 +4,12 @@ import { join } from 'node:path'
 import { test } from 'tap'
 import { StorageClass } from '../../../../src/kube/api/generated/storage.ts'
 import { settingKey } from '../../../../src/kube/api/objects/local-volumes.ts'
-import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import { JOURNAL } from '../../../../src/verify/chaos/machines/images.ts'
-import { ChaosMachineCluster, siteObstacle } from '../../../../src/verify/chaos/machines/site.ts'
+import {
+  ChaosMachineCluster,
+  siteObstacle,
+} from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 import { eventually } from '../../../harness/until.ts'
 import { DRIVER_DIR, KUBECONFIG, ORDINAL, Store } from './store.ts'
 

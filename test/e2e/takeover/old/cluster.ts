@@ -1,7 +1,7 @@
 // What the tests know of a cluster of k3s or kubeadm, and the images that both need.
 import { join } from 'node:path'
 import { ociArchitecture } from '../../../../src/kube/api/images/platform.ts'
-import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import {
   writeLocalImage,
   type HostBuiltTestImage,

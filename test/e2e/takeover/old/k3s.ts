@@ -2,7 +2,7 @@
 // Traefik, with k3s's folders, keys, units and objects. It has no flannel and no helm-controller.
 import { findCniPlugins } from '../../../../src/kube/network/pod-network/plugins.ts'
 import { configText } from '../../../../src/machines/containerd/config.ts'
-import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import {
   asAdmin,
   BUSYBOX,

@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { findProgram } from '../../../../src/os/index.ts'
 import { CNI_CONF_DIR, CONTAINERD_SOCKET } from '../../../../src/local/up/lan/containerd-config.ts'
-import type { ChaosHost } from '../../../../src/verify/chaos/machines/host.ts'
+import type { ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
 import {
   asAdmin,
   chartOf,

@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import {
   ApiCertificateAuthority,
   type ApiCertificateSubject,
-} from '../../../../src/kube/pki/authority.ts'
+} from '../../../../src/kube/pki/api-certificate-authority.ts'
 import { tlsFlags, type TlsFiles } from '../../../harness/store/mutual-tls.ts'
 import { untilServes } from '../../../harness/store/running-cluster.ts'
 import { startLoad } from '../load.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { ChaosTcpProxy } from '../../../../src/verify/chaos/faults/tcp-proxy.ts'
+import type { ChaosTcpProxy } from '../../../../src/verify/chaos/faults/chaos-tcp-proxy.ts'
 import type { RunningCluster } from '../../../harness/store/running-cluster.ts'
 import { startLoad } from '../load.ts'
 import { endpointsOf, openProxy, startMembers } from '../members.ts'

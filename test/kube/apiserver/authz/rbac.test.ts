@@ -5,16 +5,19 @@ import type { PolicyRule } from '../../../../src/kube/api/generated/rbac.ts'
 import { parseRules } from '../../../../src/kube/api/rbac/default-roles/notation.ts'
 import { accountGroups } from '../../../../src/kube/apiserver/authn/user.ts'
 import { resourceAction, type AuthzAction } from '../../../../src/kube/apiserver/authz/action.ts'
-import { RbacPolicyIndex } from '../../../../src/kube/apiserver/authz/policy-index.ts'
+import { RbacPolicyIndex } from '../../../../src/kube/apiserver/authz/rbac-policy-index.ts'
 import { rbacAuthorizer, ruleAllows } from '../../../../src/kube/apiserver/authz/rbac.ts'
-import { RbacPolicyCache } from '../../../../src/kube/apiserver/authz/policy.ts'
+import { RbacPolicyCache } from '../../../../src/kube/apiserver/authz/rbac-policy-cache.ts'
 import {
   inMemoryTransport,
   type ApiRequest,
   type ApiRequestPipeline,
 } from '../../../../src/kube/apiserver/index.ts'
-import { WatchCacheContents } from '../../../../src/kube/apiserver/storage/object-cache.ts'
-import { indexed, WatchCacheIndex } from '../../../../src/kube/apiserver/storage/object-index.ts'
+import { WatchCacheContents } from '../../../../src/kube/apiserver/storage/watch-cache-contents.ts'
+import {
+  indexed,
+  WatchCacheIndex,
+} from '../../../../src/kube/apiserver/storage/watch-cache-index.ts'
 import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
 import type { WatchCache } from '../../../../src/kube/apiserver/storage/watch-cache.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'

@@ -8,7 +8,7 @@ import type { NegotiatedFormat } from '../../../../src/kube/apiserver/http/negot
 import { encoded, encodedAnswer, formed } from '../../../../src/kube/apiserver/http/response.ts'
 import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
 import { encodeStored } from '../../../../src/kube/apiserver/verbs/forms/encode-stored.ts'
-import { EncodedObjectCache } from '../../../../src/kube/apiserver/verbs/forms/form-cache.ts'
+import { EncodedObjectCache } from '../../../../src/kube/apiserver/verbs/forms/encoded-object-cache.ts'
 import { rowWriter } from '../../../../src/kube/apiserver/verbs/forms/table-rows.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
 import { fullObject } from '../../api/sample-object.ts'

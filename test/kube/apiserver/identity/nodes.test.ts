@@ -5,7 +5,10 @@ import { COMPONENT_REFUSALS } from '../../../../src/kube/apiserver/authz/compone
 import { resourceAction } from '../../../../src/kube/apiserver/authz/action.ts'
 import { nodeAuthorizer } from '../../../../src/kube/apiserver/authz/node/node-authorizer.ts'
 import { nodeUser } from '../../../../src/kube/apiserver/authz/node/node-user.ts'
-import { indexed, WatchCacheIndex } from '../../../../src/kube/apiserver/storage/object-index.ts'
+import {
+  indexed,
+  WatchCacheIndex,
+} from '../../../../src/kube/apiserver/storage/watch-cache-index.ts'
 import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'

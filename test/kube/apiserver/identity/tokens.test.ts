@@ -4,8 +4,14 @@ import { test } from 'tap'
 import { Secret, ServiceAccount } from '../../../../src/kube/api/generated/core.ts'
 import { timeText } from '../../../../src/kube/api/times.ts'
 import { requestedClaims } from '../../../../src/kube/apiserver/authn/token-claims.ts'
-import { ISSUER, ServiceAccountTokenIssuer } from '../../../../src/kube/apiserver/authn/tokens.ts'
-import { indexed, WatchCacheIndex } from '../../../../src/kube/apiserver/storage/object-index.ts'
+import {
+  ISSUER,
+  ServiceAccountTokenIssuer,
+} from '../../../../src/kube/apiserver/authn/service-account-token-issuer.ts'
+import {
+  indexed,
+  WatchCacheIndex,
+} from '../../../../src/kube/apiserver/storage/watch-cache-index.ts'
 import type { ApiStorageBackend } from '../../../../src/kube/apiserver/storage/object-storage.ts'
 import { StoredObject, textToStore } from '../../../../src/kube/apiserver/storage/stored-object.ts'
 import {

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import type { Test } from 'tap'
-import { ApiCertificateAuthority } from '../../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../../src/kube/pki/api-certificate-authority.ts'
 
 /** An OpenID Connect issuer on loopback, with a CA of its own. */
 export async function startIssuer(t: Test, dir: string) {

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { RequestPacer } from '../../../../src/kube/apiserver/flow/pacer.ts'
+import { RequestPacer } from '../../../../src/kube/apiserver/flow/request-pacer.ts'
 
 /** Starts ten requests that each take `costMs`. Returns those that started in each turn. */
 async function turnsOf(costMs: number): Promise<readonly (readonly number[])[]> {

@@ -20,7 +20,7 @@ import type {
   StreamedResponseBody,
 } from '../../../../src/kube/apiserver/http/message.ts'
 import { inMemoryTransport, serveObjects } from '../../../../src/kube/apiserver/index.ts'
-import { ApiCertificateAuthority } from '../../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../../src/kube/pki/api-certificate-authority.ts'
 import type { ApiServerConnectionConfig } from '../../../../src/kube/client/access.ts'
 import { ApiClient } from '../../../../src/kube/client/api-client.ts'
 import { httpTransport } from '../../../../src/kube/client/http/http-transport.ts'

@@ -5,7 +5,10 @@ import { connect } from '../../../../src/client/index.ts'
 import { valueAt } from '../../../../src/kube/api/json.ts'
 import { MASTERS } from '../../../../src/kube/apiserver/authn/user.ts'
 import { uidOf } from '../../../../src/kube/api/metadata.ts'
-import { FairSeatQueue, type FlowLimits } from '../../../../src/kube/apiserver/flow/seats.ts'
+import {
+  FairSeatQueue,
+  type FlowLimits,
+} from '../../../../src/kube/apiserver/flow/fair-seat-queue.ts'
 import { createApiServer, inMemoryTransport } from '../../../../src/kube/apiserver/index.ts'
 import { ApiClient, type RawWatchEvent } from '../../../../src/kube/client/api-client.ts'
 import type { KubeTransport } from '../../../../src/kube/client/transport.ts'

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { json } from 'node:stream/consumers'
 import { partOf } from '../../../../src/kube/api/json.ts'
-import { ApiCertificateAuthority } from '../../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../../src/kube/pki/api-certificate-authority.ts'
 import type { JsonObject } from '../../../../src/proto/index.ts'
 
 /** Gives the fields of a review's `response`, or undefined after it has answered by itself. */

@@ -32,7 +32,7 @@ import {
   type KubeClient,
 } from '../../../../src/kube/client/kube-client.ts'
 import { HOSTS_AT } from '../../../../src/kube/controllers/certificates/api-server-hosts.ts'
-import { ApiCertificateAuthority } from '../../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../../src/kube/pki/api-certificate-authority.ts'
 import {
   podRequestCleaner,
   requestCleaner,

@@ -1,7 +1,7 @@
 import { test } from 'tap'
 import type { Container, Service } from '../../../../src/kube/api/generated/core.ts'
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
-import { InformerCache } from '../../../../src/kube/client/cache/cache.ts'
+import { InformerCache } from '../../../../src/kube/client/cache/informer-cache.ts'
 import { amountsOf } from '../../../../src/kube/api/objects/requests.ts'
 import { fieldValue, resourceValue } from '../../../../src/kube/node/config/downward.ts'
 import { environmentOf } from '../../../../src/kube/node/config/environment.ts'

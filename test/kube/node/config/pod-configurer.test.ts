@@ -5,7 +5,7 @@ import { ConfigMap, Service } from '../../../../src/kube/api/generated/core.ts'
 import { RuntimeClass } from '../../../../src/kube/api/generated/node.ts'
 import { PodConfigurer } from '../../../../src/kube/node/config/pod-configurer.ts'
 import type { ContainerConfig } from '../../../../src/kube/node/cri/generated/messages.ts'
-import { PodConfigSources } from '../../../../src/kube/node/sources/pod-sources.ts'
+import { PodConfigSources } from '../../../../src/kube/node/sources/pod-config-sources.ts'
 import { startWorld } from '../../../harness/api/world.ts'
 import { containerOf, NODE, podOf } from './fixtures.ts'
 

@@ -5,7 +5,7 @@ import { CgroupfsDriver } from '../../../../src/kube/node/cri/cgroupfs-driver.ts
 import { PodCgroups } from '../../../../src/kube/node/cri/pod-cgroups.ts'
 import { withOomKills, type CriContainerRecord } from '../../../../src/kube/node/cri/pod-reader.ts'
 import { runOf } from '../../../../src/kube/node/cri/statuses.ts'
-import { SystemdCgroupDriver } from '../../../../src/kube/node/cri/systemd-driver.ts'
+import { SystemdCgroupDriver } from '../../../../src/kube/node/cri/systemd-cgroup-driver.ts'
 import { realClock } from '../../../../src/os/index.ts'
 
 const podOf = (qosClass: string, uid = 'a-1') => ({ metadata: { uid }, status: { qosClass } })

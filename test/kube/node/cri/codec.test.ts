@@ -1,6 +1,6 @@
 import { loadSync, type MessageTypeDefinition } from '@grpc/proto-loader'
 import { test } from 'tap'
-import { CriClient, hasStatus } from '../../../../src/kube/node/cri/client.ts'
+import { CriClient, hasStatus } from '../../../../src/kube/node/cri/cri-client.ts'
 import type { ContainerConfig } from '../../../../src/kube/node/cri/generated/messages.ts'
 import * as tables from '../../../../src/kube/node/cri/generated/schemas.ts'
 import { protoFolder } from '../../../../src/proto/index.ts'

@@ -1,4 +1,4 @@
-import { CriClient, type CriMethod } from '../../../../src/kube/node/cri/client.ts'
+import { CriClient, type CriMethod } from '../../../../src/kube/node/cri/cri-client.ts'
 import type * as cri from '../../../../src/kube/node/cri/generated/messages.ts'
 import { RpcError } from '../../../../src/rpc/index.ts'
 

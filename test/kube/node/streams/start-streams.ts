@@ -12,10 +12,10 @@ import { connect } from '../../../../src/client/index.ts'
 import { metrics } from '../../../../src/kube/addons/metrics/addon.ts'
 import type { Pod } from '../../../../src/kube/api/generated/core.ts'
 import { readRanges } from '../../../../src/kube/apiserver/index.ts'
-import { ApiCertificateAuthority } from '../../../../src/kube/pki/authority.ts'
+import { ApiCertificateAuthority } from '../../../../src/kube/pki/api-certificate-authority.ts'
 import { KubeClient } from '../../../../src/kube/client/kube-client.ts'
 import { startControlPlane } from '../../../../src/kube/control-plane/control-plane.ts'
-import { ApiListener } from '../../../../src/kube/control-plane/listener.ts'
+import { ApiListener } from '../../../../src/kube/control-plane/api-listener.ts'
 import type { ContainerRun } from '../../../../src/kube/node/runtime/runtime.ts'
 import type {
   AgentApiSources,

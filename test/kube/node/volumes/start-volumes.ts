@@ -13,9 +13,9 @@ import {
 import type { Draft } from '../../../../src/kube/api/objects/resource.ts'
 import type { KubeClientDeps } from '../../../../src/kube/client/deps.ts'
 import { NodeCsiManager } from '../../../../src/kube/node/csi/node-csi.ts'
-import { PodConfigSources } from '../../../../src/kube/node/sources/pod-sources.ts'
+import { PodConfigSources } from '../../../../src/kube/node/sources/pod-config-sources.ts'
 import { removeTree } from '../../../../src/kube/node/volumes/mount-table.ts'
-import { NodeVolumeManager } from '../../../../src/kube/node/volumes/pod-volumes.ts'
+import { NodeVolumeManager } from '../../../../src/kube/node/volumes/node-volume-manager.ts'
 
 const MARK = 'KEELSON_TEST_MOUNT_NAMESPACE'
 const UNSHARE = ['--mount', '--net', '--propagation', 'private']

@@ -1,6 +1,6 @@
 import { test } from 'tap'
 import type { MemberDataDisk } from '../../../../src/base/index.ts'
-import { DiskSpaceTracker, useReserve } from '../../../../src/store/member/disk/disk-space.ts'
+import { DiskSpace, useReserve } from '../../../../src/store/member/disk/disk-space.ts'
 
 const MIB = 1024 * 1024
 
@@ -26,7 +26,7 @@ function diskWith(freeMib: number) {
 
 test('on a disk with ample space, a member allocates only its 16 MiB reserve', async (t) => {
   const { disk, state } = diskWith(10_000)
-  const space = new DiskSpaceTracker(disk)
+  const space = new DiskSpace(disk)
   for (let looks = 0; looks < 30; looks++) await space.look()
   t.equal(state.freeMib, 10_000 - 16)
 })
@@ -34,9 +34,9 @@ test('on a disk with ample space, a member allocates only its 16 MiB reserve', a
 test('a member accepts puts until the disk space that another program left free is used up', async (t) => {
   for (const left of [40, 10, 1]) {
     const { disk, state } = diskWith(500)
-    await new DiskSpaceTracker(disk).look()
+    await new DiskSpace(disk).look()
     state.freeMib = left
-    const restarted = new DiskSpaceTracker(disk)
+    const restarted = new DiskSpace(disk)
     await restarted.look()
     t.ok(await restarted.hasRoom())
     let written = 0
@@ -53,7 +53,7 @@ test('a member accepts puts until the disk space that another program left free 
 
 test('a member reports no space on a just-filled disk, even though it holds reserve files', async (t) => {
   const { disk, state } = diskWith(500)
-  const space = new DiskSpaceTracker(disk)
+  const space = new DiskSpace(disk)
   await space.look()
   state.freeMib = 0
   t.notOk(await space.hasRoom())
@@ -61,7 +61,7 @@ test('a member reports no space on a just-filled disk, even though it holds rese
 
 test('a member that starts on a full disk deletes all its reserve files to free space', async (t) => {
   const { disk, state } = diskWith(500)
-  await new DiskSpaceTracker(disk).look()
+  await new DiskSpace(disk).look()
   state.freeMib = 0
   await useReserve(disk)
   t.equal(state.freeMib, 80)
@@ -74,6 +74,6 @@ test('a member stops creating reserve files when another program fills the disk 
     await write(path, bytes)
     if (state.writes === 3) state.freeMib = 40
   }
-  await new DiskSpaceTracker(disk).look()
+  await new DiskSpace(disk).look()
   t.equal(state.freeMib, 40)
 })

@@ -12,7 +12,7 @@ import {
 import { writeMirrored } from '../../../../src/store/member/disk/checksummed-file.ts'
 import { IDENTITY, readIdentity } from '../../../../src/store/member/disk/data-dir.ts'
 import { openStateStore } from '../../../../src/store/member/disk/checksummed-store.ts'
-import { ValueLogFiles } from '../../../../src/store/member/disk/level/value-files.ts'
+import { ValueFiles } from '../../../../src/store/member/disk/level/value-files.ts'
 import { encodePointer } from '../../../../src/store/member/disk/values/pointer.ts'
 import { createReadAhead } from '../../../../src/store/member/disk/values/read-ahead.ts'
 import { VALUE_LIMITS } from '../../../../src/store/member/index.ts'
@@ -186,7 +186,7 @@ test('value files are deleted only after snapshots release them, and keep no des
 test('value files take only a share of the descriptors that the process may have', async (t) => {
   const folder = newFolder()
   mkdirSync(folder, { recursive: true })
-  const files = new ValueLogFiles(folder, true, () => 640)
+  const files = new ValueFiles(folder, true, () => 640)
   for (let file = 1; file <= 100; file++) writeFileSync(files.nameOf(file), 'value')
   const descriptors = readdirSync('/dev/fd').length
   for (let file = 1; file <= 100; file++) files.readNow({ file, offset: 0, length: 5 })
@@ -208,7 +208,7 @@ const LINUX = { skip: process.platform !== 'linux' && 'it needs /proc' }
 void test('a prefetch reads a whole value file, and keeps no descriptor', LINUX, async (t) => {
   const folder = newFolder()
   mkdirSync(folder, { recursive: true })
-  const files = new ValueLogFiles(folder, true)
+  const files = new ValueFiles(folder, true)
   writeFileSync(files.nameOf(1), new Uint8Array(VALUE_LIMITS.fileBytes))
   const readBytes = () => Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))?.[1])
   const descriptors = readdirSync('/dev/fd').length

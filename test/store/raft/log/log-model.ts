@@ -1,6 +1,6 @@
 import type { Random } from '../../../../src/base/index.ts'
 import type { Entry, HardState, RaftStorageWrite } from '../../../../src/store/raft/core/index.ts'
-import type { DurableRaftLog } from '../../../../src/store/raft/log/index.ts'
+import type { DurableLog } from '../../../../src/store/raft/log/index.ts'
 
 /** What a log must hold, kept the simple way. */
 export interface LogModel {
@@ -105,7 +105,7 @@ const NO_CONF = {
 } as const
 
 /** What differs between a log and its model, in words; undefined when nothing does. */
-export function differs(log: DurableRaftLog, model: LogModel): string | undefined {
+export function differs(log: DurableLog, model: LogModel): string | undefined {
   const { start, entries } = model
   const last = lastOf(model)
   if (log.firstIndex() !== start.index + 1) return `first index ${log.firstIndex()}`

@@ -26,7 +26,7 @@ import {
   openRaftLog,
   readLog,
 } from '../../../../src/store/raft/log/index.ts'
-import type { DurableRaftLog } from '../../../../src/store/raft/log/index.ts'
+import type { DurableLog } from '../../../../src/store/raft/log/index.ts'
 import { MemoryDisk } from '../../../../src/store/member/disk/memory/index.ts'
 import { LevelFactory, memoryFactory, rushingClock } from '../../member/disk/disk-kinds.ts'
 import { EMPTY_MODEL, afterTruncate, afterWrite, differs, randomWrites, show } from './log-model.ts'
@@ -383,18 +383,17 @@ function reachesDisk(model: LogModel, writes: readonly RaftStorageWrite[]): bool
 
 interface Opened {
   readonly disk: MemberDataDisk
-  readonly log: DurableRaftLog
-  readonly reopen: () => Promise<DurableRaftLog>
+  readonly log: DurableLog
+  readonly reopen: () => Promise<DurableLog>
 }
 
 async function newLog(factory: DiskFactory, tailBytesMax?: number): Promise<Opened> {
   const disk = await factory.make()
-  const reopen = async (): Promise<DurableRaftLog> =>
-    openAt(await factory.restart(disk), tailBytesMax)
+  const reopen = async (): Promise<DurableLog> => openAt(await factory.restart(disk), tailBytesMax)
   return { disk, log: await openAt(disk, tailBytesMax), reopen }
 }
 
-async function openAt(disk: MemberDataDisk, tailBytesMax = 1e6): Promise<DurableRaftLog> {
+async function openAt(disk: MemberDataDisk, tailBytesMax = 1e6): Promise<DurableLog> {
   const store = await disk.open('log')
   return openRaftLog(store, { path: 'log', snapshot: () => undefined, tailBytesMax })
 }

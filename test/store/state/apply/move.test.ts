@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import type { EtcdDatabaseReader } from '../../../../src/store/snapshot/index.ts'
+import type { EtcdDatabase } from '../../../../src/store/snapshot/index.ts'
 import { encodeJson, seededRandom, type Random } from '../../../../src/base/index.ts'
 import {
   codec,
@@ -8,7 +8,7 @@ import {
   type KeyValue,
 } from '../../../../src/proto/index.ts'
 import { importHistory } from '../../../../src/store/move/import-snapshot.ts'
-import type { EtcdMoveTarget } from '../../../../src/store/move/target.ts'
+import type { MoveTarget } from '../../../../src/store/move/move-target.ts'
 import {
   createStateMachine,
   UNKNOWN_TTL,
@@ -166,8 +166,8 @@ test("an interrupted import of etcd's history resumes and ends equal to the sour
       const snapshot = { compactRevision: () => source.compacted, writes: () => source.writes }
       const target = { member: state.machine, propose }
       await importHistory(
-        snapshot as unknown as EtcdDatabaseReader,
-        target as unknown as EtcdMoveTarget,
+        snapshot as unknown as EtcdDatabase,
+        target as unknown as MoveTarget,
       ).catch((error) => {
         if (entries >= 0) throw error
       })

@@ -10,7 +10,7 @@ import {
   type RequestAuthor,
   type LeaseKeyRangeChecker,
 } from '../../../../src/store/state/auth/index.ts'
-import { SimpleTokenLogins } from '../../../../src/store/state/auth/logins.ts'
+import { TokenLogins } from '../../../../src/store/state/auth/token-logins.ts'
 import { latin1ToBytes, seededRandom, type Random } from '../../../../src/base/index.ts'
 import { PermissionType, type Permission } from '../../../../src/proto/generated/messages.ts'
 import { MemoryBackend } from '../mvcc/memory-world.ts'
@@ -266,7 +266,7 @@ test('auth checks refuse anonymous, unknown, stale and unpermitted callers', (t)
 })
 
 test('at 100,000 auth tokens, new logins evict the idlest tokens first', (t) => {
-  const logins = new SimpleTokenLogins()
+  const logins = new TokenLogins()
   logins.begin('used', 'a')
   logins.begin('idle', 'a')
   logins.pass(10_000, 300_000)
@@ -279,7 +279,7 @@ test('at 100,000 auth tokens, new logins evict the idlest tokens first', (t) => 
 })
 
 test('a login stays fast when the token table is full and must evict', (t) => {
-  const logins = new SimpleTokenLogins()
+  const logins = new TokenLogins()
   let number = 0
   /** The least CPU time of a round of logins. It counts as 1 ms at least, as a kernel may round. */
   const leastMs = (rounds: number): number => {
@@ -303,7 +303,7 @@ test('a login stays fast when the token table is full and must evict', (t) => {
 })
 
 test('an auth token expires after its idle TTL, or when its user is logged out', (t) => {
-  const logins = new SimpleTokenLogins()
+  const logins = new TokenLogins()
   logins.begin('a.1', 'a')
   logins.pass(50_000, 5_000)
   t.equal(logins.size, 1, 'one of before the clock was looked at begins then')

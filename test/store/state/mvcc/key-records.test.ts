@@ -1,8 +1,8 @@
 import { test } from 'tap'
 import { latin1ToBytes, PackedKeys, seededRandom, type Random } from '../../../../src/base/index.ts'
-import { MvccKeyTree } from '../../../../src/store/state/mvcc/key-index/key-tree.ts'
-import { KeyIndexRecordArena } from '../../../../src/store/state/mvcc/key-index/key-records.ts'
-import { KeyRevisionListArena } from '../../../../src/store/state/mvcc/key-index/older-writes.ts'
+import { KeyTree } from '../../../../src/store/state/mvcc/key-index/key-tree.ts'
+import { KeyRecords } from '../../../../src/store/state/mvcc/key-index/key-records.ts'
+import { OlderWrites } from '../../../../src/store/state/mvcc/key-index/older-writes.ts'
 import {
   EncodedKeyValueLayout,
   keyValueBytes,
@@ -54,7 +54,7 @@ test('PackedKeys matches a sorted array under random operations', (t) => {
 })
 
 test('KeyRecords frees removed records, and hands out reused slots empty', (t) => {
-  const records = new KeyIndexRecordArena()
+  const records = new KeyRecords()
   const count = 10_000
   const put = { createRevision: 1, modRevision: 1, version: 1, lease: -1n }
   const numbers = Array.from({ length: count }, () => records.add())
@@ -78,7 +78,7 @@ test('KeyRecords frees removed records, and hands out reused slots empty', (t) =
 test('OlderWrites matches plain arrays for both short and long lists', (t) => {
   for (const seed of seedsOf(t, 3)) {
     const random = seededRandom(seed)
-    const writes = new KeyRevisionListArena()
+    const writes = new OlderWrites()
     const lists = Array.from({ length: 200 }, () => ({ place: 0, all: [] as number[] }))
     for (let step = 0; step < 30_000; step++) {
       // Two of them grow long. The first forgets nothing, so that it is long with any seed.
@@ -114,7 +114,7 @@ test('OlderWrites matches plain arrays for both short and long lists', (t) => {
 })
 
 /** All that a tree answers of its keys and their writes. */
-function shown(tree: MvccKeyTree): unknown {
+function shown(tree: KeyTree): unknown {
   const found: unknown[] = [tree.liveCount, tree.liveBytes]
   tree.visitAll({ from: '', to: undefined }, (index, keys, at) => {
     const { createRevision, lease, valueBytes, version } = index
@@ -132,8 +132,8 @@ test('a key index restored in bulk equals the index built by the original writes
   for (const seed of seedsOf(t, 3)) {
     const random = seededRandom(seed)
     const parts = new EncodedKeyValueLayout()
-    const written = new MvccKeyTree(1000)
-    const restored = new MvccKeyTree(1000)
+    const written = new KeyTree(1000)
+    const restored = new KeyTree(1000)
     const space = 100 + random.below(8000)
     for (let main = 2; main < 12_000; main++) {
       // Now in the order of keys, now in none.

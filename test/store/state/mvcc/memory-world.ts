@@ -1,6 +1,6 @@
 import {
   bytesToLatin1,
-  SortedKeySequence,
+  KeyRun,
   latin1ToBytes,
   type StateMachineBackend,
 } from '../../../../src/base/index.ts'
@@ -53,10 +53,10 @@ export class MemoryLeases implements LeaseKeyAttacher {
   }
 
   /** The lease ends: answers what was attached, in byte order. */
-  revoke(id: bigint): SortedKeySequence {
+  revoke(id: bigint): KeyRun {
     const keys = [...this.attached.keys()].filter((key) => this.attached.get(key) === id)
     for (const key of keys) this.attached.delete(key)
-    return SortedKeySequence.of(keys.toSorted())
+    return KeyRun.of(keys.toSorted())
   }
 
   attach(id: bigint, key: string): void {

@@ -1,7 +1,7 @@
 import { test } from 'tap'
 import {
   bytesToLatin1,
-  SortedKeySequence,
+  KeyRun,
   latin1ToBytes,
   PackedKeys,
   seededRandom,
@@ -9,8 +9,11 @@ import {
 } from '../../../../src/base/index.ts'
 import { DEAD_PREFIX } from '../../../../src/store/state/mvcc/history/dead-marks.ts'
 import { readKeyValue } from '../../../../src/store/state/mvcc/history/key-value-bytes.ts'
-import type { HistoryPage, HistoryPosition } from '../../../../src/store/state/mvcc/history/page.ts'
-import { HistoryPages } from '../../../../src/store/state/mvcc/history/pages.ts'
+import type {
+  HistoryPage,
+  HistoryPosition,
+} from '../../../../src/store/state/mvcc/history/history-page.ts'
+import { HistoryPages } from '../../../../src/store/state/mvcc/history/history-pages.ts'
 import { keyAt } from '../../../../src/store/state/mvcc/history/record.ts'
 import { codec, type KeyValue } from '../../../../src/proto/index.ts'
 import { MemoryBackend } from './memory-world.ts'
@@ -35,7 +38,7 @@ class Twins {
       const place = { main: this.#main, sub }
       if (random.below(5) === 0) {
         const parts = randomParts(random)
-        this.pages.tombstones(place.main, place.sub, new SortedKeySequence(parts))
+        this.pages.tombstones(place.main, place.sub, new KeyRun(parts))
         for (const key of parts.flatMap((part) => [...part]))
           this.#wrote({ main: place.main, sub: sub++ }, key)
       } else {

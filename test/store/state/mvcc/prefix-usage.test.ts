@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { MvccKeyTree } from '../../../../src/store/state/mvcc/key-index/key-tree.ts'
+import { KeyTree } from '../../../../src/store/state/mvcc/key-index/key-tree.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
 import { deleteOf, putOf } from './requests.ts'
 
@@ -12,7 +12,7 @@ test('prefix usage is computed during a restore, without a scan of the key index
   }
   written.deleteRange(deleteOf({ key: 'k1', rangeEnd: 'k2' }), leases)
   const looks = (['visitLive', 'visitAll'] as const).map((name) =>
-    t.capture(MvccKeyTree.prototype, name, MvccKeyTree.prototype[name]),
+    t.capture(KeyTree.prototype, name, KeyTree.prototype[name]),
   )
   const store = restoredStore(backend, { prefixes: ['k', 'k1', 'k22', 'l'] })
   const usages = store.prefixUsages

@@ -1,5 +1,5 @@
 import { test } from 'tap'
-import { KeyOrderRangeScan, PagedRangeReader } from '../../../../src/store/state/mvcc/index.ts'
+import { PlainRangeScan, PagedRangeReader } from '../../../../src/store/state/mvcc/index.ts'
 import { MemoryBackend, MemoryLeases, restoredStore } from './memory-world.ts'
 import { allKeys, putOf } from './requests.ts'
 
@@ -21,7 +21,7 @@ test('a paged Range bounds each step, even over keys newer than its revision', (
 
 // Seed 2645598970 of the store's property test.
 test('measuring a Range on an empty store finishes with a count of zero', (t) => {
-  const range = new KeyOrderRangeScan(restoredStore(new MemoryBackend()), allKeys({ limit: 1 }))
+  const range = new PlainRangeScan(restoredStore(new MemoryBackend()), allKeys({ limit: 1 }))
   while (!range.measure(10));
   t.match(range, { count: 0, more: false })
   t.end()

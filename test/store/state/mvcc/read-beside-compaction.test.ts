@@ -1,9 +1,5 @@
 import { test } from 'tap'
-import {
-  KeyOrderRangeScan,
-  WatchHub,
-  type MvccStore,
-} from '../../../../src/store/state/mvcc/index.ts'
+import { PlainRangeScan, WatchHub, type MvccStore } from '../../../../src/store/state/mvcc/index.ts'
 import { MemoryBackend, restoredStore } from './memory-world.ts'
 import { allKeys } from './requests.ts'
 import { ALL, EVERYTHING, ListSink, put, write } from './watch-fixture.ts'
@@ -25,7 +21,7 @@ test('a count at an old revision stays correct while compaction rewrites its pag
     const store = storeOf(namesOf(400), overwrites, 1000)
     const { revision } = store
     for (const key of namesOf(40)) put(store, `later ${key}`)
-    const count = new KeyOrderRangeScan(store, allKeys({ revision, countOnly: true }))
+    const count = new PlainRangeScan(store, allKeys({ revision, countOnly: true }))
     store.pin(revision)
     count.measure(1)
     store.compact(revision)

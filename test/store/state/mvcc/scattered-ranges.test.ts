@@ -2,7 +2,7 @@ import { test } from 'tap'
 import { bytesToLatin1, latin1ToBytes, seededRandom } from '../../../../src/base/index.ts'
 import { codec } from '../../../../src/proto/index.ts'
 import {
-  KeyOrderRangeScan,
+  PlainRangeScan,
   PagedRangeReader,
   range,
   type RangeReplyKeyValue,
@@ -223,7 +223,7 @@ for (const kind of ['stream', 'long range'] as const)
       const request = { ...ALL, limit: [0, 7000, 3000 + random.below(4000)][random.below(3)] ?? 0 }
       const wanted = range(store, request)
       const stream = new PagedRangeReader(store, request)
-      const scan = new KeyOrderRangeScan(store, request)
+      const scan = new PlainRangeScan(store, request)
       while (!scan.measure(100));
       store.compact(store.revision)
       const kvs: RangeReplyKeyValue[] = []

@@ -1,7 +1,7 @@
 import { test } from 'tap'
 import { latin1ToBytes, seededRandom, type Random } from '../../../../src/base/index.ts'
 import { LoadedKeys } from '../../../../src/store/state/mvcc/key-index/loaded-keys.ts'
-import { KeySorter } from '../../../../src/store/state/mvcc/key-index/sort-keys.ts'
+import { KeySorter } from '../../../../src/store/state/mvcc/key-index/key-sorter.ts'
 import { seedsOf } from '../../../harness/seeds.ts'
 
 const STARTS = ['', '/registry/pods/', '/registry/pods/default/', '\u00ff', 'x'.repeat(5000)]

@@ -6,9 +6,9 @@ import {
   isPlainRange,
   type TwoPassRangeScan,
   MvccError,
-  KeyOrderRangeScan,
+  PlainRangeScan,
   PagedRangeReader,
-  SortedOrFilteredRangeScan,
+  SelectedRangeScan,
   range,
   readHistory,
   type MvccStore,
@@ -275,7 +275,7 @@ function readMeasured(twins: Twins, random: Random): void {
   if (request.rangeEnd.length === 0) return
   const plain = request.countOnly || isPlainRange(request)
   const read = (): TwoPassRangeScan =>
-    plain ? new KeyOrderRangeScan(store, request) : new SortedOrFilteredRangeScan(store, request)
+    plain ? new PlainRangeScan(store, request) : new SelectedRangeScan(store, request)
   const wanted = outcome(() => model.range(request))
   if (wanted.startsWith('refused')) return same('measured', outcome(read), wanted)
   const whole = model.range(request)

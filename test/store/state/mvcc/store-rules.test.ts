@@ -2,7 +2,7 @@ import t from 'tap'
 import {
   type RangeReplyKeyValue,
   MvccError,
-  KeyOrderRangeScan,
+  PlainRangeScan,
   PagedRangeReader,
   isReadOnlyTxn,
   isSerializableTxn,
@@ -469,7 +469,7 @@ t.test('a deleted, compacted key stays absent after a restart though its page re
 t.test('a compaction waits while a pinned revision is still being read', (t) => {
   const { store, put, del } = world('a', 'b', 'c')
   const pin = store.pin(store.revision)
-  const whole = new KeyOrderRangeScan(store, allKeys())
+  const whole = new PlainRangeScan(store, allKeys())
   while (!whole.measure(1));
   t.match(whole, { count: 3, left: 3, more: false })
   const kvs: RangeReplyKeyValue[] = []

@@ -3,7 +3,7 @@ import { useMemo, useRef, useState } from 'preact/hooks'
 import {
   ObjectVersionReader,
   type ObjectHistoryVersion,
-} from '../../../../kube/api/history/versions.ts'
+} from '../../../../kube/api/history/object-version-reader.ts'
 import type { KubeObject, ObjectName, Resource } from '../../../../kube/api/objects/resource.ts'
 import { useLoad } from '../../connection/follow.ts'
 import { Card } from '../../kit/layout.tsx'

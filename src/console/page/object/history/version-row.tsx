@@ -1,7 +1,10 @@
 import type { VNode } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { FieldChange } from '../../../../kube/api/history/changes.ts'
-import { changeOf, type ObjectHistoryVersion } from '../../../../kube/api/history/versions.ts'
+import {
+  changeOf,
+  type ObjectHistoryVersion,
+} from '../../../../kube/api/history/object-version-reader.ts'
 import type { JsonValue } from '../../../../proto/index.ts'
 import { plural } from '../../kit/format.ts'
 import { Icon } from '../../kit/icon.tsx'

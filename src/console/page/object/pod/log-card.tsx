@@ -7,7 +7,7 @@ import { Card } from '../../kit/layout.tsx'
 import { isNarrow } from '../../kit/narrow.ts'
 import { Await, Empty } from '../../kit/states.tsx'
 import { VirtualList } from '../../kit/virtual-list.tsx'
-import type { PodLogLine } from './log-buffer.ts'
+import type { PodLogLine } from './pod-log-buffer.ts'
 
 /** As in `styles/object.css`. */
 const LINE_HEIGHT = 20

@@ -1,6 +1,6 @@
 import type { LiveDataSource } from '../../connection/follow.ts'
 import { open } from '../../connection/socket.ts'
-import { PodLogBuffer, type LOG_LIMITS, type PodLogLine } from './log-buffer.ts'
+import { PodLogBuffer, type LOG_LIMITS, type PodLogLine } from './pod-log-buffer.ts'
 
 const REDRAW_MS = 100
 

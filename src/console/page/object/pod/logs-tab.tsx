@@ -5,7 +5,7 @@ import { useFollow } from '../../connection/follow.ts'
 import { valueOf } from '../../connection/loadable.ts'
 import { pathOf } from '../../kube/api.ts'
 import { chosenContainer, ContainerPicker, containerStatus, IfReachable } from './containers.tsx'
-import { isCut, LOG_LIMITS } from './log-buffer.ts'
+import { isCut, LOG_LIMITS } from './pod-log-buffer.ts'
 import { Check, LogCard } from './log-card.tsx'
 import { logSource } from './log-source.ts'
 

@@ -1,6 +1,6 @@
 import type { Pod } from '../../../../kube/api/generated/core.ts'
 import { oldestFirst } from '../../../../kube/api/objects/resource.ts'
-import type { PodLogLine } from './log-buffer.ts'
+import type { PodLogLine } from './pod-log-buffer.ts'
 
 /** A container that has a log. */
 export interface ConsoleLogContainer {

@@ -1,7 +1,7 @@
 import type { Condition } from '../../../api/generated/meta.ts'
 import { conditionOf, withCondition } from '../../../api/objects/conditions.ts'
 import { isDeleting } from '../../../api/objects/resource.ts'
-import { normal, warning } from '../../../client/events.ts'
+import { normal, warning } from '../../../client/event-recorder.ts'
 import type { PlanFor } from '../../../client/runner/controller.ts'
 import { hasFinalizer, updateFinalizer } from '../../../client/runner/finalizers.ts'
 import { COPIES_FINALIZER, KEEP_COPIES, MemberCluster } from '../resources.ts'

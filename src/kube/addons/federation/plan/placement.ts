@@ -1,5 +1,5 @@
 import { isDeleting } from '../../../api/objects/resource.ts'
-import type { KubeEventDraft } from '../../../client/events.ts'
+import type { KubeEventDraft } from '../../../client/event-recorder.ts'
 import type {
   MemberCluster,
   Placement,

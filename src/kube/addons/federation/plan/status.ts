@@ -1,6 +1,6 @@
 import type { Condition } from '../../../api/generated/meta.ts'
 import { conditionOf, withCondition } from '../../../api/objects/conditions.ts'
-import { normal, warning, type KubeEventDraft } from '../../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../../client/event-recorder.ts'
 import type {
   PlacementClusterStatus,
   FederatedReplicaCounts,

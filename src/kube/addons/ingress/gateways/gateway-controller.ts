@@ -17,7 +17,7 @@ import { classProblemOf, isForeign } from './class-controller.ts'
 import { acceptedListeners } from './listeners.ts'
 import { bySeniority } from './rivals.ts'
 import { gatewayStatusOf } from './status.ts'
-import { GatewayToProxyTranslator } from './translation.ts'
+import { GatewayToProxyTranslator } from './gateway-to-proxy-translator.ts'
 import { GATEWAY_ANNOTATION, GATEWAY_WATCHES } from './watches.ts'
 
 /** Runs a proxy for each Gateway of our classes. */

@@ -1,5 +1,5 @@
 import type { Condition } from '../../../api/generated/meta.ts'
-import type { KubeEventDraft } from '../../../client/events.ts'
+import type { KubeEventDraft } from '../../../client/event-recorder.ts'
 import type { ReconcileContext } from '../../../client/runner/controller.ts'
 import {
   conditionsOf,

@@ -1,5 +1,5 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
-import type { KubeEventDraft } from '../../../client/events.ts'
+import type { KubeEventDraft } from '../../../client/event-recorder.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
 
 /** What the names of ingress-nginx's annotations start with. */

@@ -2,7 +2,7 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
 import type { ObjectName } from '../../../api/objects/resource.ts'
 import type { InformerCacheReader } from '../../../client/cache/view.ts'
-import type { KubeEventDraft } from '../../../client/events.ts'
+import type { KubeEventDraft } from '../../../client/event-recorder.ts'
 import type {
   ProxyForwardAction,
   HaproxyAccessRules,

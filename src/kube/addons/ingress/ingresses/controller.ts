@@ -8,9 +8,9 @@ import {
   type KubeObject,
   type Resource,
 } from '../../../api/objects/resource.ts'
-import type { InformerIndex } from '../../../client/cache/cache.ts'
+import type { InformerIndex } from '../../../client/cache/informer-cache.ts'
 import type { InformerCacheReader } from '../../../client/cache/view.ts'
-import { warning, type KubeEventDraft } from '../../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../../client/event-recorder.ts'
 import {
   defineSingleton,
   SINGLETON_KEY,
@@ -46,7 +46,7 @@ import { planAddresses, refusedAddressOf, type IngressArrivalTimes } from './add
 import { authSecretsOf, authServiceOf } from './annotations.ts'
 import { ownershipOf } from './classes.ts'
 import { ensureDefaultCertificate } from './default-certificate.ts'
-import { backendsOf, IngressToProxyTranslator } from './translation.ts'
+import { backendsOf, IngressToProxyTranslator } from './ingress-to-proxy-translator.ts'
 import { watchPlaces } from '../placement.ts'
 
 const BY_SERVICE: InformerIndex<Ingress> = {

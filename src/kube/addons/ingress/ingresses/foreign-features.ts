@@ -1,5 +1,5 @@
 import type { Ingress } from '../../../api/generated/networking.ts'
-import { warning, type KubeEventDraft } from '../../../client/events.ts'
+import { warning, type KubeEventDraft } from '../../../client/event-recorder.ts'
 import { quoted } from '../../gateway-api/unsupported.ts'
 import { keysWith } from './annotation-effects.ts'
 

@@ -17,7 +17,7 @@ import {
   type VolumePlacementSpec,
 } from '../../../api/objects/volume-placement.ts'
 import type { InformerCacheReader } from '../../../client/cache/view.ts'
-import { normal, warning, type KubeEventDraft } from '../../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../../client/event-recorder.ts'
 import { isFenced } from '../../../client/node-liveness.ts'
 import { defineController, watch } from '../../../client/runner/controller.ts'
 import type {

@@ -9,13 +9,18 @@ import {
 import { writersOf } from '../copying.ts'
 import { limitAfterCopy } from '../pool/budget.ts'
 import { hasInner, snapshotWithInner } from '../pool/inner.ts'
-import { isHistory, parsePoint, pointsOf, type BtrfsSnapshot } from '../pool/points.ts'
+import {
+  isHistory,
+  parsePoint,
+  pointsOf,
+  type BtrfsSnapshot,
+} from '../pool/btrfs-volume-snapshots.ts'
 import { btrfs, changedIn, takenIn, limitSubvolume, quotaOf } from '../pool/subvolumes.ts'
 import type { LocalVolumeStorage } from '../storage.ts'
 import { factsFor, versionOfFacts } from '../versions.ts'
 import { sendBy } from './copier.ts'
 import { receiveSnapshot } from './receive.ts'
-import { VolumeEngineBase } from './stored-files.ts'
+import { VolumeEngineBase } from './volume-engine-base.ts'
 import type {
   VolumeDiskState,
   DisplacedVolumeFiles,

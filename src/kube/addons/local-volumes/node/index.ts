@@ -10,4 +10,9 @@
  * before the API has stored that it gives them up, and changes nothing on its disk while the store
  * may be older than that disk.
  */
-export { notNamed, problemText, VolumeStateMachineRunner, type VolumeRunnerDeps } from './runner.ts'
+export {
+  notNamed,
+  problemText,
+  VolumeStateMachineRunner,
+  type VolumeRunnerDeps,
+} from './volume-state-machine-runner.ts'

@@ -2,7 +2,7 @@
 // the control plane cannot turn to it meanwhile.
 import { isSettled, reportOf, standbyOf } from '../../../api/objects/volume-placement.ts'
 import type { VolumeNodeReport } from '../../../api/objects/volume-placement.ts'
-import { warning } from '../../../client/events.ts'
+import { warning } from '../../../client/event-recorder.ts'
 import type { VolumeDiskState, DisplacedVolumeFiles } from '../engines/volume-files.ts'
 import { newReplica } from './replica.ts'
 import type {

@@ -5,7 +5,7 @@ import type {
   VolumePlacementSpec,
 } from '../../../api/objects/volume-placement.ts'
 import type { VolumeEpochLineage } from '../../../api/objects/volume-version.ts'
-import type { KubeEventDraft } from '../../../client/events.ts'
+import type { KubeEventDraft } from '../../../client/event-recorder.ts'
 import type {
   VolumeDiskState,
   DisplacedVolumeFiles,

@@ -1,7 +1,7 @@
 // The limit of a volume that is made from other files. Those may take more room than their source
 // did, which could share or compress its blocks.
 import { limitAfterCopy } from './budget.ts'
-import type { BtrfsVolumePool } from './pool.ts'
+import type { BtrfsVolumePool } from './btrfs-volume-pool.ts'
 import { limitSubvolume, quotaOf } from './subvolumes.ts'
 
 /** What is known of the source of a volume's files. */

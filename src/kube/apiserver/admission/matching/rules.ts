@@ -6,7 +6,7 @@ import type { ApiKind } from '../../../api/kinds.ts'
 import { metadataOf } from '../../../api/metadata.ts'
 import { selectorMatches, type ObjectLabels } from '../../../api/objects/selectors.ts'
 import { ApiError } from '../../api-error.ts'
-import type { ServedKindTable } from '../../kind-table.ts'
+import type { ServedKindTable } from '../../served-kind-table.ts'
 import type { AdmissionAttributes, AdmissionObjectReader } from '../plugin.ts'
 
 /** The selectors of a webhook, a policy or a binding. */

@@ -5,7 +5,7 @@ import { textIn } from '../../../api/json.ts'
 import type { ApiKind } from '../../../api/kinds.ts'
 import { metadataOf, withMetadata } from '../../../api/metadata.ts'
 import { internalError } from '../../api-error.ts'
-import { CrdWebhookConverter } from '../../crd/conversions.ts'
+import { CrdWebhookConverter } from '../../crd/crd-webhook-converter.ts'
 import { StoredObject, textToStore } from '../../storage/stored-object.ts'
 import type { AdmissionPluginDeps, AdmissionAttributes } from '../plugin.ts'
 

@@ -8,7 +8,7 @@ import type {
 import type { ApiKind } from '../../../api/kinds.ts'
 import { withMetadata } from '../../../api/metadata.ts'
 import { ApiError } from '../../api-error.ts'
-import { CachedAdmissionConfig, isConfiguration } from '../matching/configurations.ts'
+import { CachedAdmissionConfig, isConfiguration } from '../matching/cached-admission-config.ts'
 import { isSelected, matchedKind, namespaceOf, readNamespace } from '../matching/rules.ts'
 import type { AdmissionAttributes, AdmissionObjectReader } from '../plugin.ts'
 import { paramResource } from './param-resource.ts'

@@ -8,7 +8,7 @@ import {
   AdmissionCelEvaluator,
   meetsConditions,
   type PolicyCelVariables,
-} from '../matching/evaluator.ts'
+} from '../matching/admission-cel-evaluator.ts'
 import type { VersionedAdmissionRequest } from '../matching/versions.ts'
 import type { AdmissionPluginDeps } from '../plugin.ts'
 

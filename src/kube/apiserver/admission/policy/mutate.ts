@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../../../proto/index.ts'
 import { canonicalObject } from '../../../api/canonical.ts'
-import { MalformedObjectError } from '../../../api/errors.ts'
+import { MalformedObjectError } from '../../../api/malformed-object-error.ts'
 import type {
   MutatingAdmissionPolicySpec,
   Mutation,
@@ -12,7 +12,11 @@ import { mergeValues } from '../../merge/apply/merge-values.ts'
 import { rootTopology, topologyOf } from '../../merge/apply/topology.ts'
 import { FailedTestError, PatchError } from '../../merge/patch/errors.ts'
 import { applyJsonPatch } from '../../merge/patch/json-patch.ts'
-import { COST_MAX, AdmissionCelEvaluator, meetsConditions } from '../matching/evaluator.ts'
+import {
+  COST_MAX,
+  AdmissionCelEvaluator,
+  meetsConditions,
+} from '../matching/admission-cel-evaluator.ts'
 import type { VersionedAdmissionRequest } from '../matching/versions.ts'
 import type { AdmissionPluginDeps } from '../plugin.ts'
 import { normalized, objectSchemaOf } from '../webhook/patch.ts'

@@ -1,5 +1,5 @@
 import type { ParamKind } from '../../../api/generated/admissionregistration.ts'
-import type { ServedKindTable, ServedKindWithStorage } from '../../kind-table.ts'
+import type { ServedKindTable, ServedKindWithStorage } from '../../served-kind-table.ts'
 
 /** The storage paths of the two kinds of policies. */
 export const POLICIES = {

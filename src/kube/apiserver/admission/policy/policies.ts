@@ -12,7 +12,7 @@ import {
   visitMatches,
 } from './bound-policies.ts'
 import { POLICIES } from './param-resource.ts'
-import { PolicyDecisionCollector } from './verdict.ts'
+import { PolicyDecisionCollector } from './policy-decision-collector.ts'
 
 const PREFIXES = [POLICIES.validating, 'validatingadmissionpolicybindings/']
 const policies = boundPolicies<Policy, Binding>(PREFIXES)

@@ -7,7 +7,7 @@ import { asJson, type KubeObject } from '../../../api/objects/resource.ts'
 import { resourceLimitedBy } from '../../../api/quota/usage.ts'
 import { resourceName } from '../../api-error.ts'
 import type { ApiStorageBackend } from '../../storage/object-storage.ts'
-import type { AttachedTxnUpdates, ConditionalWriteResult } from '../../storage/object-store.ts'
+import type { AttachedTxnUpdates, ConditionalWriteResult } from '../../storage/etcd-object-store.ts'
 import { homeOf } from '../../storage/registry-path.ts'
 import { textToStore, type StoredObject } from '../../storage/stored-object.ts'
 import {

@@ -3,7 +3,7 @@ import type { MutatingWebhook } from '../../../api/generated/admissionregistrati
 import { objectsOf } from '../../../api/json.ts'
 import type { ApiKind } from '../../../api/kinds.ts'
 import { nameOf } from '../../../api/metadata.ts'
-import { CachedAdmissionConfig } from '../matching/configurations.ts'
+import { CachedAdmissionConfig } from '../matching/cached-admission-config.ts'
 import { isSelected, matchedKind } from '../matching/rules.ts'
 import { versioned, type VersionedAdmissionRequest } from '../matching/versions.ts'
 import { refusal, type AdmissionAttributes, type AdmissionObjectReader } from '../plugin.ts'
@@ -69,7 +69,7 @@ export async function requestFor(
   if (!(await isSelected(hook, attributes, lookup))) return undefined
   const request = await versioned(attributes, kind, lookup.services)
   if (hook.matchConditions === undefined) return request
-  const { meetsConditions } = await import('../matching/evaluator.ts')
+  const { meetsConditions } = await import('../matching/admission-cel-evaluator.ts')
   const isMet = meetsConditions(hook.matchConditions, request, lookup.services)
   if (isMet === true) return request
   if (isMet === false || hook.failurePolicy === 'Ignore') return undefined

@@ -1,7 +1,7 @@
 import { goJson } from '../../../../base/index.ts'
 import type { JsonObject } from '../../../../proto/index.ts'
 import { isSameJson } from '../../../api/json.ts'
-import { isConfiguration } from '../matching/configurations.ts'
+import { isConfiguration } from '../matching/cached-admission-config.ts'
 import { inVersion } from '../matching/versions.ts'
 import type { AdmissionPlugin, AdmissionAttributes, AdmissionObjectReader } from '../plugin.ts'
 import {

@@ -1,4 +1,4 @@
-import { isConfiguration } from '../matching/configurations.ts'
+import { isConfiguration } from '../matching/cached-admission-config.ts'
 import type { AdmissionPlugin } from '../plugin.ts'
 import { AdmissionWebhookList, requestFor } from './hooks.ts'
 import { review, type WebhookInvocation } from './review.ts'

@@ -1,8 +1,8 @@
-import type { WatchCacheContents } from '../../storage/object-cache.ts'
+import type { WatchCacheContents } from '../../storage/watch-cache-contents.ts'
 import type { Authorizer, AuthzDecision } from '../action.ts'
 import { ALLOWED, IF_RELATED, NODE_RULES } from './node-rules.ts'
 import { nodeOf } from './node-user.ts'
-import { NodeObjectRelations } from './relations.ts'
+import { NodeObjectRelations } from './node-object-relations.ts'
 import { TUNNEL_PATH } from '../../../api/objects/node-tunnel.ts'
 
 const ALLOW: AuthzDecision = { isAllowed: true, reason: '' }

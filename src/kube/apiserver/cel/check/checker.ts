@@ -26,7 +26,7 @@ import {
   typeText,
   type CelType,
 } from './types.ts'
-import { CelTypeUnifier } from './unifier.ts'
+import { CelTypeUnifier } from './cel-type-unifier.ts'
 
 /** The types of variables, by name. */
 export type CelTypeScope = ReadonlyMap<string, CelType>

@@ -1,7 +1,7 @@
 import { CelError } from '../errors.ts'
 import { CelUint, type CelValue } from '../run/values.ts'
 import { BIND, macroOf } from './macros.ts'
-import { CelTokenReader } from './token-reader.ts'
+import { CelTokenReader } from './cel-token-reader.ts'
 import { unquoted, type CelToken } from './tokens.ts'
 import { call, type CelListItem, type CelNode } from './tree.ts'
 

@@ -4,7 +4,7 @@ import { transcode } from '../../../api/protobuf/transcoder.ts'
 import type { NegotiatedFormat } from '../../http/negotiate.ts'
 import { protobufType } from '../../http/response.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
-import { EncodedObjectCache } from './form-cache.ts'
+import { EncodedObjectCache } from './encoded-object-cache.ts'
 import { isServedAsStored, metadataJson, objectJson, type ResponseChunks } from './json-forms.ts'
 
 const PARTIAL = 'PartialObjectMetadata'

@@ -8,7 +8,7 @@ import type { TimeDependentCell } from '../../tables/cells.ts'
 import type { PrinterColumn } from '../../tables/columns.ts'
 import { columnsOf } from '../../tables/kind-columns.ts'
 import { rowConditions } from '../../tables/table.ts'
-import { EncodedObjectCache } from './form-cache.ts'
+import { EncodedObjectCache } from './encoded-object-cache.ts'
 import { isServedAsStored, metadataJson, objectJson, type ResponseChunks } from './json-forms.ts'
 import { exactText, parseExact } from '../../../api/numbers/exact-json.ts'
 

@@ -3,8 +3,8 @@ import type { WatchCache } from '../../storage/watch-cache.ts'
 import { splitSelection, type ConvertedObjectSelection } from '../../crd/converted-selection.ts'
 import { StoredObject } from '../../storage/stored-object.ts'
 import { checkDecrypted, waitFor } from '../list-objects.ts'
-import { WatcherWakeupRunner } from './waker.ts'
-import { stateOf, ApiWatchEventFeed, type StoredWatchEvent } from './watch-feed.ts'
+import { WatcherWakeupRunner } from './watcher-wakeup-runner.ts'
+import { stateOf, ApiWatchEventFeed, type StoredWatchEvent } from './api-watch-event-feed.ts'
 import type { ParsedWatchOptions } from './watch-options.ts'
 
 /** Where a watcher's events go. */

@@ -10,7 +10,7 @@ import { MEDIA_TYPES, type NegotiatedFormat } from '../../http/negotiate.ts'
 import type { StoredObject } from '../../storage/stored-object.ts'
 import { encodeStored } from '../forms/encode-stored.ts'
 import { isServedAsStored, type ResponseChunks } from '../forms/json-forms.ts'
-import type { StoredWatchEvent } from './watch-feed.ts'
+import type { StoredWatchEvent } from './api-watch-event-feed.ts'
 import type { ApiWatchSink } from './watch-objects.ts'
 import { exactText } from '../../../api/numbers/exact-json.ts'
 

@@ -1,7 +1,7 @@
 import type { Pod } from '../../../api/generated/core.ts'
 import { isTerminal } from '../../../api/objects/pods.ts'
 import { keyOf } from '../../../api/objects/resource.ts'
-import { normal, warning, type KubeEventDraft } from '../../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../../client/event-recorder.ts'
 import type { DaemonSetNode } from './placement.ts'
 
 const FIRST_DELAY_MS = 1000

@@ -5,7 +5,7 @@ import { controllerReference } from '../../../api/objects/owners.ts'
 import { isDeleting } from '../../../api/objects/resource.ts'
 import { isSame } from '../../../api/objects/same.ts'
 import type { InformerCacheReader } from '../../../client/cache/view.ts'
-import { normal, warning } from '../../../client/events.ts'
+import { normal, warning } from '../../../client/event-recorder.ts'
 import { create, update, type Write } from '../../../client/runner/writes.ts'
 import { claimName, podName } from './identity.ts'
 

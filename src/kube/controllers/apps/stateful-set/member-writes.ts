@@ -4,7 +4,7 @@ import { isActive } from '../../../api/objects/pods.ts'
 import { isDeleting } from '../../../api/objects/resource.ts'
 import { hasLabels } from '../../../api/objects/selectors.ts'
 import type { InformerCacheReader } from '../../../client/cache/view.ts'
-import { normal, warning, type KubeEventDraft } from '../../../client/events.ts'
+import { normal, warning, type KubeEventDraft } from '../../../client/event-recorder.ts'
 import type { ReconcilePlan } from '../../../client/runner/controller.ts'
 import {
   create,

@@ -1,4 +1,4 @@
-import { stampsOf, type EtcdDatabaseReader } from '../../../../store/snapshot/index.ts'
+import { stampsOf, type EtcdDatabase } from '../../../../store/snapshot/index.ts'
 import { bytesToLatin1, unlessThrown } from '../../../../base/index.ts'
 import { KeyValue } from '../../../../client/index.ts'
 import { Lease } from '../../../api/generated/coordination.ts'
@@ -21,7 +21,7 @@ import type { EncryptionRule } from '../../../apiserver/storage/encryption/encry
 import { homeOf } from '../../../apiserver/storage/registry-path.ts'
 import { storedObject } from '../../../apiserver/storage/stored-value.ts'
 import { groupResource } from '../../../client/discovery.ts'
-import { NoPastError } from '../api-past.ts'
+import { NoPastError } from '../api-history-source.ts'
 import { typeOf } from '../declared.ts'
 
 const ROOT = '/registry/'
@@ -51,7 +51,7 @@ export class BackupHistorySource implements ObjectHistorySource {
    * and the objects whose name or namespace is the target's name.
    */
   constructor(
-    backup: EtcdDatabaseReader,
+    backup: EtcdDatabase,
     { namespace, name }: ObjectName,
     rules?: readonly EncryptionRule[],
   ) {

@@ -5,7 +5,7 @@ import { deviceKey, taintsOf, type DraDeviceId } from '../../../api/objects/devi
 import { compareText } from '../../../api/objects/resource.ts'
 import { nodeSelectorMatches } from '../../../api/objects/selectors.ts'
 import { nanoOf } from '../../../api/quantity.ts'
-import type { InformerIndex } from '../../../client/cache/cache.ts'
+import type { InformerIndex } from '../../../client/cache/informer-cache.ts'
 import { RESOURCE_SLICES, SLICES_BY_POOL, TAINT_RULES } from '../../../client/cache/devices.ts'
 import type { InformerCacheReader } from '../../../client/cache/view.ts'
 

@@ -14,7 +14,7 @@ import { batchesIn, readNotedEnd, withEndNote, type RaftLogEndMarker } from './l
 import { linkedFolder } from './log-folder.ts'
 import { openLevelStore } from './level-store.ts'
 import { readLevelTables } from './tables.ts'
-import { ValueLogFiles } from './value-files.ts'
+import { ValueFiles } from './value-files.ts'
 import { checkLevelWal } from './wal-check.ts'
 import { openJournalStore, openValueStore, type TornWalTail } from '../values/open-values.ts'
 import { VALUE_LIMITS, type ValueLimits } from '../values/value-folder.ts'
@@ -183,7 +183,7 @@ class LevelDisk implements MemberDataDisk {
       this.#log.warn(CUT_TORN_END, { ...torn })
     }
     const source = {
-      folder: new ValueLogFiles(folder, this.#neverSync),
+      folder: new ValueFiles(folder, this.#neverSync),
       limits: this.#valueLimits,
       openInner: (visitStored?: DiskRecordVisitor) =>
         this.#openLevel(path, folder, onTorn, visitStored),

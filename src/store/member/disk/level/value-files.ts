@@ -43,7 +43,7 @@ interface AppendableValueFile {
 }
 
 /** The `*.val` files in a LevelDB directory, which LevelDB ignores. */
-export class ValueLogFiles implements ValueFolder {
+export class ValueFiles implements ValueFolder {
   readonly #folder: string
   readonly #neverSync: boolean
   /** The oldest goes first: a scattered range uses all alike, so the last use tells nothing. */

@@ -11,7 +11,7 @@ import { openJournalStore, openValueStore } from '../values/open-values.ts'
 import { VALUE_LIMITS, type ValueLimits } from '../values/value-folder.ts'
 import { damage, type SimulatedDiskDamageKind } from './damage.ts'
 import type { MemoryDiskImage } from './disk-image.ts'
-import { SimulatedDiskQueue } from './memory-queue.ts'
+import { DiskQueue } from './disk-queue.ts'
 import { MemoryDiskStoreContents } from './memory-store.ts'
 import type { SimulatedDiskBehavior } from './memory-device.ts'
 
@@ -43,7 +43,7 @@ export class MemoryDisk implements MemberDataDisk {
   readonly #files = new Map<string, Uint8Array>()
   readonly #folders = new Set<string>()
   /** Orders file writes and removals. */
-  readonly #queue: SimulatedDiskQueue
+  readonly #queue: DiskQueue
   readonly #full = new FaultOverridableValue(false)
   readonly #slowness = new FaultOverridableValue(1)
   #life = 0
@@ -55,7 +55,7 @@ export class MemoryDisk implements MemberDataDisk {
 
   constructor(options: MemoryDiskOptions) {
     this.#options = options
-    this.#queue = new SimulatedDiskQueue(options.clock, () => this.#heldUntil)
+    this.#queue = new DiskQueue(options.clock, () => this.#heldUntil)
     this.#device = {
       clock: options.clock,
       writeMs: (sync) => this.#draw(sync),

@@ -1,12 +1,12 @@
 import { assert, concatBytes, EMPTY_BYTES, type Random } from '../../../../base/index.ts'
 import type { ValueExtent, ValueFolder } from '../values/value-folder.ts'
 import type { SimulatedDiskBehavior } from './memory-device.ts'
-import { SimulatedDiskQueue } from './memory-queue.ts'
+import { DiskQueue } from './disk-queue.ts'
 
 const SECTOR_BYTES = 512
 
 /** The value files of one store, which outlive its handles and survive crashes. */
-export class InMemoryValueFolder {
+export class MemoryFolder {
   /** The appends of each file. Their bytes are never changed, because reads share them. */
   readonly files = new Map<number, Uint8Array[]>()
   /** How many appends came after the last batch of the key-value store. */
@@ -14,14 +14,14 @@ export class InMemoryValueFolder {
   /** The appends that a fault has overwritten with zeros, wholly or in part. */
   readonly zeroed = new WeakSet<Uint8Array>()
   readonly #device: SimulatedDiskBehavior
-  readonly #queue: SimulatedDiskQueue
+  readonly #queue: DiskQueue
   #tail: Uint8Array[] = []
   #inFlight: Uint8Array | undefined
   #life = 0
 
   constructor(device: SimulatedDiskBehavior) {
     this.#device = device
-    this.#queue = new SimulatedDiskQueue(device.clock, () => device.heldUntil())
+    this.#queue = new DiskQueue(device.clock, () => device.heldUntil())
   }
 
   get bytes(): number {

@@ -9,9 +9,9 @@ import type {
 } from '../../../../base/index.ts'
 import type { MemoryStoreImage } from './disk-image.ts'
 import type { SimulatedDiskBehavior } from './memory-device.ts'
-import { InMemoryValueFolder } from './memory-folder.ts'
+import { MemoryFolder } from './memory-folder.ts'
 import { SortedMemoryMap } from './memory-map.ts'
-import { SimulatedDiskQueue } from './memory-queue.ts'
+import { DiskQueue } from './disk-queue.ts'
 
 type MemoryStoreScan = ReturnType<OrderedKeyValueDb['scan']>
 
@@ -21,9 +21,9 @@ const TEARABLE = 20
 /** The contents of one store, which outlive its handles and survive crashes. */
 export class MemoryDiskStoreContents {
   readonly map = new SortedMemoryMap()
-  readonly folder: InMemoryValueFolder
+  readonly folder: MemoryFolder
   readonly #device: SimulatedDiskBehavior
-  readonly #queue: SimulatedDiskQueue
+  readonly #queue: DiskQueue
   /** Undo records of the unsynced batches, oldest first. */
   #undo: (readonly DiskWrite[])[] = []
   /** Undo records of the most recent synced batches. */
@@ -32,10 +32,10 @@ export class MemoryDiskStoreContents {
 
   constructor(device: SimulatedDiskBehavior, image?: MemoryStoreImage) {
     this.#device = device
-    this.folder = new InMemoryValueFolder(device)
+    this.folder = new MemoryFolder(device)
     for (const [key, value] of image?.records ?? []) this.map.set(key, value)
     for (const [file, appends] of image?.valueFiles ?? []) this.folder.files.set(file, [...appends])
-    this.#queue = new SimulatedDiskQueue(device.clock, () => device.heldUntil())
+    this.#queue = new DiskQueue(device.clock, () => device.heldUntil())
   }
 
   get opened(): boolean {

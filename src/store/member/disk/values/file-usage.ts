@@ -10,7 +10,7 @@ export interface ValueFileLiveBytes {
 }
 
 /** Which bytes of a store's files are still needed. It is rebuilt from the pointers at a start. */
-export class ValueFileUsageTracker {
+export class FileUsage {
   /** The highest file number so far. That file is never removed, so no number is used twice. */
   newest = 0
   readonly #files = new Map<number, ValueFileLiveBytes>()

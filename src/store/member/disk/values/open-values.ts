@@ -1,7 +1,7 @@
 import { bytesToLatin1, DiskError, showRecords } from '../../../../base/index.ts'
 import type { OrderedKeyValueDb, DiskRecordVisitor } from '../../../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
-import { ValueFileUsageTracker } from './file-usage.ts'
+import { FileUsage } from './file-usage.ts'
 import { CURSOR_KEY, cursorWrite, decodeCursor, NO_FRAMES, readFrames } from './journal.ts'
 import { replayOffset, type JournalReplay } from './journal.ts'
 import { decodePointer } from './pointer.ts'
@@ -36,7 +36,7 @@ export async function openValueStore(
   visit?: DiskRecordVisitor,
 ): Promise<OrderedKeyValueDb> {
   const { folder, limits } = source
-  const usage = new ValueFileUsageTracker()
+  const usage = new FileUsage()
   const readAhead = createReadAhead(folder)
   let scratch: Uint8Array | undefined
   try {
@@ -68,7 +68,7 @@ export async function openJournalStore(
   const { folder, limits } = source
   // The files are read after this, because only the store's lock keeps another process out.
   const inner = await source.openInner()
-  const parts = { inner, folder, usage: new ValueFileUsageTracker(), limits, isJournal: true }
+  const parts = { inner, folder, usage: new FileUsage(), limits, isJournal: true }
   try {
     await countFiles(folder, parts.usage)
     if (parts.usage.newest > 0 || inner.get(CURSOR_KEY) !== undefined) {
@@ -82,7 +82,7 @@ export async function openJournalStore(
   return showRecords(new ValueFileStore(parts), visit)
 }
 
-async function countFiles(folder: ValueFolder, usage: ValueFileUsageTracker): Promise<void> {
+async function countFiles(folder: ValueFolder, usage: FileUsage): Promise<void> {
   const files = [...(await folder.list())].toSorted(([a], [b]) => a - b)
   for (const [file, bytes] of files) usage.of(file).bytes = bytes
 }

@@ -2,7 +2,7 @@ import { latin1ToBytes, type DiskWrite } from '../../../../base/index.ts'
 import type { ValueFileLiveBytes } from './file-usage.ts'
 import { encodePointer } from './pointer.ts'
 import { inParts, readValues } from './value-reads.ts'
-import type { ValueFileStoreParts, ValueFileBatchWriter } from './value-writer.ts'
+import type { ValueFileStoreParts, ValueWriter } from './value-writer.ts'
 
 /** Dead bytes may be this share of the live ones, and two files, before values are moved. */
 const DEAD_SHARE = 1 / 2
@@ -21,7 +21,7 @@ interface ValueFileReader {
 /** The store that a reclaimer works for. */
 export interface ValueFileReclaimerHost {
   /** Runs `work` after the batches so far, and before later ones. */
-  inTurn(work: (writer: ValueFileBatchWriter) => Promise<unknown>): Promise<void>
+  inTurn(work: (writer: ValueWriter) => Promise<unknown>): Promise<void>
   isClosing(): boolean
 }
 
@@ -29,7 +29,7 @@ export interface ValueFileReclaimerHost {
  * Returns the space of dead values to the file system. A file is removed once the batches that
  * emptied it are durable, and the readers that began before have ended.
  */
-export class ValueFileReclaimer {
+export class Reclaimer {
   readonly #parts: ValueFileStoreParts
   readonly #host: ValueFileReclaimerHost
   readonly #readers = new Set<ValueFileReader>()

@@ -10,9 +10,9 @@ import type {
   ValuePartReader,
 } from '../../../../base/index.ts'
 import { DAMAGE_ADVICE } from '../../../raft/log/index.ts'
-import { ValueFileReclaimer } from './reclaimer.ts'
+import { Reclaimer } from './reclaimer.ts'
 import { getValue, scanValues, type ValueFileReadView } from './value-reads.ts'
-import { ValueFileBatchWriter, type ValueFileStoreParts } from './value-writer.ts'
+import { ValueWriter, type ValueFileStoreParts } from './value-writer.ts'
 
 type ValueFileScan = ReturnType<OrderedKeyValueDb['scan']>
 
@@ -22,9 +22,9 @@ type ValueFileScan = ReturnType<OrderedKeyValueDb['scan']>
  */
 export class ValueFileStore implements OrderedKeyValueDb {
   readonly #parts: ValueFileStoreParts
-  readonly #writer: ValueFileBatchWriter
+  readonly #writer: ValueWriter
   readonly #view: ValueFileReadView<OrderedKeyValueDb>
-  readonly #reclaimer: ValueFileReclaimer
+  readonly #reclaimer: Reclaimer
   /** Settles with the newest turn of the writer. */
   #last: Promise<void> = Promise.resolve()
   #turns = 0
@@ -35,9 +35,9 @@ export class ValueFileStore implements OrderedKeyValueDb {
 
   constructor(parts: ValueFileStoreParts) {
     this.#parts = parts
-    this.#writer = new ValueFileBatchWriter(parts)
+    this.#writer = new ValueWriter(parts)
     this.#view = { inner: parts.inner, folder: parts.folder, pending: this.#writer.pending }
-    this.#reclaimer = new ValueFileReclaimer(parts, {
+    this.#reclaimer = new Reclaimer(parts, {
       inTurn: (work) => this.#inTurn(work),
       isClosing: () => this.#closing !== undefined,
     })
@@ -155,7 +155,7 @@ export class ValueFileStore implements OrderedKeyValueDb {
   }
 
   /** After one failure every later turn fails, because the files' content is unknown. */
-  #inTurn(work: (writer: ValueFileBatchWriter) => Promise<unknown>): Promise<void> {
+  #inTurn(work: (writer: ValueWriter) => Promise<unknown>): Promise<void> {
     const turn = this.#take(this.#turns > 0 ? this.#last : undefined, work)
     this.#last = turn.catch(() => {
       // The caller gets this error, and so does every later one.
@@ -165,7 +165,7 @@ export class ValueFileStore implements OrderedKeyValueDb {
 
   async #take(
     before: Promise<void> | undefined,
-    work: (writer: ValueFileBatchWriter) => Promise<unknown>,
+    work: (writer: ValueWriter) => Promise<unknown>,
   ): Promise<void> {
     this.#turns += 1
     try {

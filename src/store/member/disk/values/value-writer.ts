@@ -1,6 +1,6 @@
 import { bytesToLatin1 } from '../../../../base/index.ts'
 import type { DiskBatchOptions, OrderedKeyValueDb, DiskWrite } from '../../../../base/index.ts'
-import type { ValueFileUsageTracker } from './file-usage.ts'
+import type { FileUsage } from './file-usage.ts'
 import { cursorWrite, encodeFrameHead, frameHeadBytes, NO_FRAMES } from './journal.ts'
 import { detached, isAmbiguous, withPointers } from './pointer.ts'
 import type { ValueFolder, ValueLimits } from './value-folder.ts'
@@ -12,7 +12,7 @@ export interface ValueFileStoreParts {
   /** The key-value store, which holds small values and pointers. */
   readonly inner: OrderedKeyValueDb
   readonly folder: ValueFolder
-  readonly usage: ValueFileUsageTracker
+  readonly usage: FileUsage
   readonly limits: ValueLimits
   /** Whether the files are a journal. */
   readonly isJournal: boolean
@@ -27,7 +27,7 @@ export interface ValueFileStoreParts {
  * and a start replays them from the file. Batches of small values take this way too, because an
  * append costs less than a synced batch of the key-value store.
  */
-export class ValueFileBatchWriter {
+export class ValueWriter {
   /** Writes that are only in the journal so far, by latin1 key. */
   readonly pending = new Map<string, DiskWrite>()
   readonly #parts: ValueFileStoreParts

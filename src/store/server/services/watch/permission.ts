@@ -3,7 +3,7 @@ import type { Caller, Member } from '../../../member/index.ts'
 import type { WatchCreateRequest } from '../../../../proto/index.ts'
 import { RpcError, type RpcCallContext } from '../../../../rpc/index.ts'
 import { AuthenticatedCall } from '../../auth/authorization.ts'
-import type { CallerAuthenticator } from '../../auth/callers.ts'
+import type { Authenticator } from '../../auth/authenticator.ts'
 import { toRpcError } from '../../status.ts'
 
 const FIRST_KEY = Uint8Array.of(0)
@@ -22,7 +22,7 @@ export function cancelReasonOf({ code, message }: RpcError): string {
  */
 export async function permitWatch(
   member: Pick<Member, 'auth'>,
-  callers: CallerAuthenticator,
+  callers: Authenticator,
   call: RpcCallContext,
   { key, rangeEnd }: Pick<WatchCreateRequest, 'key' | 'rangeEnd'>,
 ): Promise<WatchPermission> {

@@ -7,9 +7,13 @@ import {
 } from '../../../../rpc/index.ts'
 import type { WatchRequest, WatchResponse } from '../../../../proto/index.ts'
 import { requireLeader } from '../../require-leader.ts'
-import { ServerWatchStream, type WatchServiceHost, type WatchServiceOptions } from './stream.ts'
+import {
+  ServerWatchStream,
+  type WatchServiceHost,
+  type WatchServiceOptions,
+} from './server-watch-stream.ts'
 
-export type { WatchServiceHost, WatchServiceOptions } from './stream.ts'
+export type { WatchServiceHost, WatchServiceOptions } from './server-watch-stream.ts'
 
 /** etcd's Watch service. Streams are independent, and share the member's watch hub. */
 export function createWatchService(

@@ -1,4 +1,4 @@
-import type { HistoryHash, HistoryHasher } from './history-hash.ts'
+import type { HistoryHash, HistoryHasher } from './history-hasher.ts'
 
 /** As many as etcd keeps. */
 const HASHES_KEPT = 10

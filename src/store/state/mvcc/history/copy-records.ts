@@ -1,4 +1,4 @@
-import { HistoryPage } from './page.ts'
+import { HistoryPage } from './history-page.ts'
 
 /** The indexes of all records of a page. */
 export function all({ count }: HistoryPage): number[] {

@@ -1,6 +1,6 @@
 import { concatBytes, readUint32, writeUint32 } from '../../../../base/index.ts'
 import { MvccError } from '../errors.ts'
-import { pageKey, type HistoryPosition } from './page.ts'
+import { pageKey, type HistoryPosition } from './history-page.ts'
 
 /**
  * The first byte of the backend keys of dead-record marks. It sorts before the pages, so the marks

@@ -1,13 +1,9 @@
-import {
-  bytesToLatin1,
-  SortedKeySequence,
-  type StateMachineBackend,
-} from '../../../../base/index.ts'
+import { bytesToLatin1, KeyRun, type StateMachineBackend } from '../../../../base/index.ts'
 import type { KeyValue } from '../../../../proto/generated/messages.ts'
-import { markRestored, type HistoryRevisionBounds } from './compaction.ts'
+import { markRestored, type HistoryRevisionBounds } from './history-compactor.ts'
 import { MvccError } from '../errors.ts'
-import type { HistoryPosition } from './page.ts'
-import { HistoryPages, PAGES_DEFAULTS, type HistoryPagesOptions } from './pages.ts'
+import type { HistoryPosition } from './history-page.ts'
+import { HistoryPages, PAGES_DEFAULTS, type HistoryPagesOptions } from './history-pages.ts'
 
 /**
  * Imports another store's history, write by write, into a backend that a {@link Store} opens later.
@@ -51,7 +47,7 @@ export class HistoryImport {
   tombstone(place: HistoryPosition, key: Uint8Array): void {
     if (key.length === 0) throw new MvccError('damaged', `the delete of revision ${place.main}`)
     this.#advance(place)
-    this.#pages.tombstones(place.main, place.sub, SortedKeySequence.of([bytesToLatin1(key)]))
+    this.#pages.tombstones(place.main, place.sub, KeyRun.of([bytesToLatin1(key)]))
   }
 
   /** Records the store's revision, which must not be below the last write. */

@@ -26,7 +26,7 @@ const MARK_EVERY = 64
  * different records get different sums. It costs a put 0.2 µs and a comparison a few numbers, while
  * a hash of history must read all of it.
  */
-export class RunningHistoryChecksum {
+export class HistoryTrail {
   #sum = 0
   #revision = 0
   /** Whether the checksum covers the current part from its start. */

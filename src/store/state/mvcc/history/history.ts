@@ -1,9 +1,9 @@
 import { assert } from '../../../../base/index.ts'
 import { MvccError } from '../errors.ts'
-import { StoredEvent } from '../event.ts'
+import { StoredEvent } from '../stored-event.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
-import type { HistoryPage } from './page.ts'
-import type { HistoryPages } from './pages.ts'
+import type { HistoryPage } from './history-page.ts'
+import type { HistoryPages } from './history-pages.ts'
 import { createsAt, keyAt } from './record.ts'
 import type { MvccReadView } from '../view.ts'
 

@@ -1,5 +1,5 @@
-import type { HistoryPage } from './page.ts'
-import type { HistoryPageSummary } from './slot.ts'
+import type { HistoryPage } from './history-page.ts'
+import type { PageSummary } from './page-summary.ts'
 
 /** The share of the cache for pages that were written, but not read since. */
 const UNREAD_SHARE = 1 / 16
@@ -15,11 +15,11 @@ const AGELESS_SHARE = 1 / 16
  * The closed pages that stay in memory, bounded in bytes. Most history is never read, and a page
  * that stays long is freed only by a full garbage collection. So a new page goes unless read soon.
  */
-export class HistoryPageCache {
+export class PageCache {
   readonly #bytesMax: number
   /** Both in eviction order. */
-  readonly #unread = new Set<HistoryPageSummary>()
-  readonly #read = new Set<HistoryPageSummary>()
+  readonly #unread = new Set<PageSummary>()
+  readonly #read = new Set<PageSummary>()
   #unreadBytes = 0
   #readBytes = 0
 
@@ -32,7 +32,7 @@ export class HistoryPageCache {
   }
 
   /** Keeps the page of a slot that was just closed. */
-  addWritten(slot: HistoryPageSummary): void {
+  addWritten(slot: PageSummary): void {
     this.#unread.add(slot)
     this.#unreadBytes += sizeOf(slot)
     for (const oldest of this.#unread) {
@@ -46,7 +46,7 @@ export class HistoryPageCache {
   }
 
   /** Keeps a page that a read has needed. */
-  addRead(slot: HistoryPageSummary, page: HistoryPage): void {
+  addRead(slot: PageSummary, page: HistoryPage): void {
     slot.page = page
     this.#read.add(slot)
     this.#readBytes += sizeOf(slot)
@@ -54,7 +54,7 @@ export class HistoryPageCache {
   }
 
   /** Drops a slot's page, if it is cached. */
-  forget(slot: HistoryPageSummary): void {
+  forget(slot: PageSummary): void {
     if (this.#unread.delete(slot)) this.#unreadBytes -= sizeOf(slot)
     else if (this.#read.delete(slot)) this.#readBytes -= sizeOf(slot)
     else return
@@ -76,6 +76,6 @@ export class HistoryPageCache {
   }
 }
 
-function sizeOf({ page }: HistoryPageSummary): number {
+function sizeOf({ page }: PageSummary): number {
   return page?.bytes.length ?? 0
 }

@@ -6,8 +6,8 @@ import {
   type ValuePartReader,
 } from '../../../../base/index.ts'
 import { EncodedMessage, type KeyValue } from '../../../../proto/generated/messages.ts'
-import type { HistoryPage } from './page.ts'
-import type { HistoryPageSummary } from './slot.ts'
+import type { HistoryPage } from './history-page.ts'
+import type { PageSummary } from './page-summary.ts'
 
 /** An entry has four words: main (relative to the page), sub, the record's end, and its sum. */
 const ENTRY_WORDS = 4
@@ -31,7 +31,7 @@ export class PageOutlines {
   #words: DataView = new DataView(new ArrayBuffer(0))
 
   /** Outlines the closed page of a slot, unless that was done or would save nothing. */
-  add(slot: HistoryPageSummary, page: HistoryPage): void {
+  add(slot: PageSummary, page: HistoryPage): void {
     if (slot.outline !== undefined || page.count === 1) return
     const { bytes, count, main } = page
     const records = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -48,14 +48,14 @@ export class PageOutlines {
   }
 
   /** Call it before the slot's `count` changes. */
-  release(slot: HistoryPageSummary): void {
+  release(slot: PageSummary): void {
     if (slot.outline !== undefined) this.#arena.give(slot.outline, slot.count)
     slot.outline = undefined
     slot.readPart = undefined
   }
 
   /** Undefined unless the slot has an outline, and a way to read parts. */
-  of(slot: HistoryPageSummary): PageOutline | undefined {
+  of(slot: PageSummary): PageOutline | undefined {
     const { outline, readPart } = slot
     if (outline === undefined || readPart === undefined) return undefined
     const { words } = this.#arena.pieceOf(outline)
@@ -81,17 +81,12 @@ export class PageOutlines {
 
 /** A view of one page's outline. It is valid until the history changes. */
 export class PageOutline {
-  readonly #slot: HistoryPageSummary
+  readonly #slot: PageSummary
   readonly #readPart: ValuePartReader
   readonly #words: Uint32Array
   readonly #first: number
 
-  constructor(
-    slot: HistoryPageSummary,
-    readPart: ValuePartReader,
-    words: Uint32Array,
-    first: number,
-  ) {
+  constructor(slot: PageSummary, readPart: ValuePartReader, words: Uint32Array, first: number) {
     this.#slot = slot
     this.#readPart = readPart
     this.#words = words

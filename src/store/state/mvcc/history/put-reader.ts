@@ -1,6 +1,6 @@
 import { assert } from '../../../../base/index.ts'
 import { EncodedMessage, type KeyValue } from '../../../../proto/generated/messages.ts'
-import type { HistoryPage } from './page.ts'
+import type { HistoryPage } from './history-page.ts'
 
 /** Reads the put at a history position taken from the index. */
 export interface HistoryPutReader {

@@ -1,8 +1,8 @@
 import { unzeroedBytes } from '../../../../base/index.ts'
 import { EncodedMessage, type KeyValue } from '../../../../proto/generated/messages.ts'
-import { workOfPage } from './page.ts'
+import { workOfPage } from './history-page.ts'
 import type { PageOutline } from './page-outlines.ts'
-import type { HistoryPages } from './pages.ts'
+import type { HistoryPages } from './history-pages.ts'
 
 /** A part of a page is read into this room behind the records. No outlined page is larger. */
 const PART_BYTES = 128 * 1024

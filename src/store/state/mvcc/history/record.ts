@@ -1,6 +1,6 @@
 import { bytesToLatin1 } from '../../../../base/index.ts'
 import { EncodedKeyValueLayout } from './key-value-bytes.ts'
-import type { HistoryPage } from './page.ts'
+import type { HistoryPage } from './history-page.ts'
 
 const parts = new EncodedKeyValueLayout()
 

@@ -1,25 +1,25 @@
-import type { HistoryPosition } from './page.ts'
-import type { HistoryPageSummary } from './slot.ts'
+import type { HistoryPosition } from './history-page.ts'
+import type { PageSummary } from './page-summary.ts'
 
 /** The summaries of all pages, numbered in the order of history. */
-export class HistorySlotTable {
-  readonly #slots: HistoryPageSummary[] = []
+export class SlotTable {
+  readonly #slots: PageSummary[] = []
   /** Each slot's `main`. A search through the slots would miss the cache at each step. */
   readonly #mains: number[] = []
   /** The result of the last search. */
   #lastFound = 0
 
-  get all(): readonly HistoryPageSummary[] {
+  get all(): readonly PageSummary[] {
     return this.#slots
   }
 
-  push(slot: HistoryPageSummary): void {
+  push(slot: PageSummary): void {
     this.#slots.push(slot)
     this.#mains.push(slot.main)
   }
 
   /** Lets a slot begin at a later record of its own. */
-  moveStart(slot: HistoryPageSummary, { main, sub }: HistoryPosition): void {
+  moveStart(slot: PageSummary, { main, sub }: HistoryPosition): void {
     this.#mains[this.numberOf(slot.main, slot.sub)] = main
     slot.main = main
     slot.sub = sub
@@ -41,7 +41,7 @@ export class HistorySlotTable {
   }
 
   /** The last slot that begins at or before the position. */
-  find(main: number, sub: number): HistoryPageSummary | undefined {
+  find(main: number, sub: number): PageSummary | undefined {
     return this.#slots[this.numberOf(main, sub)]
   }
 
@@ -66,6 +66,6 @@ export class HistorySlotTable {
   #beginsBy(at: number, main: number, sub: number): boolean {
     if (at >= this.#mains.length) return false
     const first = this.#mains[at] as number
-    return first < main || (first === main && (this.#slots[at] as HistoryPageSummary).sub <= sub)
+    return first < main || (first === main && (this.#slots[at] as PageSummary).sub <= sub)
   }
 }

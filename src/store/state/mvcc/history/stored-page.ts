@@ -1,5 +1,5 @@
 import { placeName, readMarks } from './dead-marks.ts'
-import { HistoryPage, parsePageKey, type HistoryWriteVisitor } from './page.ts'
+import { HistoryPage, parsePageKey, type HistoryWriteVisitor } from './history-page.ts'
 
 /** A stored page of history, with the marks of its dead records. */
 export interface StoredHistoryPage {

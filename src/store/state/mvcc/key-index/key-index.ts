@@ -1,7 +1,7 @@
 import { assert } from '../../../../base/index.ts'
 import type { IndexedKeyVersion } from './key-version.ts'
 import { NO_LEASE } from '../history/key-value-bytes.ts'
-import type { KeyRevisionListArena } from './older-writes.ts'
+import type { OlderWrites } from './older-writes.ts'
 
 export const PIECE_RECORDS = 4096
 /** The size of a record, in 8-byte words. */
@@ -24,11 +24,11 @@ export class KeyIndexRecordBlock {
   readonly halves = new Uint32Array(this.numbers.buffer)
   readonly ids = new BigInt64Array(this.numbers.buffer)
   /** All writes but the newest, for all records. */
-  readonly older: KeyRevisionListArena
+  readonly older: OlderWrites
   /** The number of records in use. */
   count = 0
 
-  constructor(older: KeyRevisionListArena) {
+  constructor(older: OlderWrites) {
     this.older = older
   }
 
@@ -64,7 +64,7 @@ export class KeyIndexRecordBlock {
 
 /**
  * The history positions of one key's writes, numbered from 0 (oldest) to `newest`, and the metadata
- * of the newest write. It is a view of a record of {@link KeyIndexRecordArena}, valid while the key
+ * of the newest write. It is a view of a record of {@link KeyRecords}, valid while the key
  * is in the index.
  */
 export class KeyIndex {

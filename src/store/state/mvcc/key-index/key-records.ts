@@ -1,16 +1,16 @@
 import { assert } from '../../../../base/index.ts'
 import { KeyIndex, PIECE_RECORDS, KeyIndexRecordBlock } from './key-index.ts'
 import type { IndexedKeyVersion } from './key-version.ts'
-import { KeyRevisionListArena } from './older-writes.ts'
+import { OlderWrites } from './older-writes.ts'
 
 /**
  * The index records of all keys, as numbers in a few large buffers. With an object per key, a
  * million keys caused garbage collection pauses of 100 ms. A key keeps its record number while it
  * is in the index.
  */
-export class KeyIndexRecordArena {
+export class KeyRecords {
   readonly #pieces: (KeyIndexRecordBlock | undefined)[] = []
-  readonly #older = new KeyRevisionListArena()
+  readonly #older = new OlderWrites()
   /** Record numbers that can be reused. */
   readonly #free: number[] = []
   #next = 0

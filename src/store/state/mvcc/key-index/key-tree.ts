@@ -2,19 +2,19 @@ import {
   assert,
   BTree,
   createKeyArena,
-  type SortedKeySequence,
+  type KeyRun,
   type PackedKeys,
   type BTreeVisitor,
 } from '../../../../base/index.ts'
 import type { MvccKeySpan } from './key-span.ts'
 import type { KeyIndex } from './key-index.ts'
 import type { IndexedKeyVersion } from './key-version.ts'
-import { KeyIndexRecordArena } from './key-records.ts'
+import { KeyRecords } from './key-records.ts'
 import type { EncodedKeyValueLayout } from '../history/key-value-bytes.ts'
-import { PendingIndexDeletes } from './late-deletes.ts'
+import { LateDeletes } from './late-deletes.ts'
 import { LoadedKeys } from './loaded-keys.ts'
-import { KeySorter } from './sort-keys.ts'
-import { PrefixQuotaUsageTracker, type PrefixUsage } from './prefix-usage.ts'
+import { KeySorter } from './key-sorter.ts'
+import { PrefixQuotaUsageTracker, type PrefixUsage } from './prefix-quota-usage-tracker.ts'
 
 /** The quota cost of a key on top of its key and value bytes (etcd's figure). */
 export const KEY_COST_BYTES = 256
@@ -26,8 +26,8 @@ export const ABOVE_ALL_KEYS = '\u0100'
 export type KeyIndexVisitor = (index: KeyIndex, keys: PackedKeys, place: number) => boolean
 
 /** The index of all keys that have a write in history, in byte order. It holds no values. */
-export class MvccKeyTree {
-  readonly #records = new KeyIndexRecordArena()
+export class KeyTree {
+  readonly #records = new KeyRecords()
   /** Maps each key to its record number. */
   readonly #tree = new BTree<number>(
     (number) => (this.#records.isLive(number) ? 1 : 0),
@@ -40,7 +40,7 @@ export class MvccKeyTree {
   #liveBytes = 0
   /** Undefined if no prefix is tracked, which keeps writes cheap. */
   readonly #prefixes: PrefixQuotaUsageTracker | undefined
-  #late: PendingIndexDeletes | undefined
+  #late: LateDeletes | undefined
 
   /** A revision with more than `deletesAtOnce` deletes is applied to the index lazily. */
   constructor(deletesAtOnce: number, prefixes: readonly string[] = [], hashSeed = 0) {
@@ -180,8 +180,8 @@ export class MvccKeyTree {
    * Returns true if they are so many that `applyLateDeletes` applies them lazily, which readers
    * cannot observe.
    */
-  deleted(main: number, sub: number, keys: SortedKeySequence): boolean {
-    const late = new PendingIndexDeletes(main, sub, keys)
+  deleted(main: number, sub: number, keys: KeyRun): boolean {
+    const late = new LateDeletes(main, sub, keys)
     if (keys.length <= this.#deletesAtOnce) {
       this.#tell(late, keys.length)
       return false
@@ -200,7 +200,7 @@ export class MvccKeyTree {
     return true
   }
 
-  #tell(late: PendingIndexDeletes, keysMax: number): void {
+  #tell(late: LateDeletes, keysMax: number): void {
     const keys = late.take(keysMax)
     const subOf = late.along(keys[0] ?? '')
     for (const key of keys) {

@@ -1,4 +1,4 @@
-import { BTree, type SortedKeySequence } from '../../../../base/index.ts'
+import { BTree, type KeyRun } from '../../../../base/index.ts'
 import type { KeyIndex } from './key-index.ts'
 import type { MvccKeySpan } from './key-span.ts'
 
@@ -10,17 +10,17 @@ export type PendingDeleteLookup = (key: string, index: KeyIndex) => number | und
  * once would block the event loop. Their records are already in history, so only memory lags. Every
  * read of the index consults them.
  */
-export class PendingIndexDeletes {
+export class LateDeletes {
   readonly revision: number
   /** The deleted keys, in the order of their writes from sub-revision `#sub`. */
-  readonly #keys: SortedKeySequence
+  readonly #keys: KeyRun
   readonly #sub: number
   /** The keys before this index are applied. */
   #next = 0
   /** Later keys that were applied early, because they were looked up. */
   #takenEarly: BTree<true> | undefined
 
-  constructor(revision: number, sub: number, keys: SortedKeySequence) {
+  constructor(revision: number, sub: number, keys: KeyRun) {
     this.revision = revision
     this.#sub = sub
     this.#keys = keys

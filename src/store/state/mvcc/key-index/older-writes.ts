@@ -10,7 +10,7 @@ const WRITE_BYTES = 16
  * A list is identified by its allocation, which moves as it grows. The caller tracks its length;
  * its capacity is the next power of two.
  */
-export class KeyRevisionListArena {
+export class OlderWrites {
   readonly #arena = new Arena(WRITE_BYTES)
 
   mainAt(list: number, at: number): number {

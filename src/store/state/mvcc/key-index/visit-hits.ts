@@ -1,4 +1,4 @@
-import { KeyIndexHit } from './hit.ts'
+import { KeyIndexHit } from './key-index-hit.ts'
 import type { MvccKeySpan } from './key-span.ts'
 import type { HistoryPutReader } from '../history/put-reader.ts'
 import type { MvccReadView } from '../view.ts'

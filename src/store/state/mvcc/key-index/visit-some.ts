@@ -1,4 +1,4 @@
-import type { MvccKeyTree, KeyIndexVisitor } from './key-tree.ts'
+import type { KeyTree, KeyIndexVisitor } from './key-tree.ts'
 import type { MvccKeySpan } from './key-span.ts'
 
 /**
@@ -6,7 +6,7 @@ import type { MvccKeySpan } from './key-span.ts'
  * rest of the span; undefined at its end.
  */
 export function visitSome(
-  keys: MvccKeyTree,
+  keys: KeyTree,
   span: MvccKeySpan,
   visit: KeyIndexVisitor,
 ): MvccKeySpan | undefined {

@@ -1,13 +1,13 @@
 import { bytesToLatin1 } from '../../../../base/index.ts'
 import type { RangeRequest } from '../../../../proto/generated/messages.ts'
 import { readKeyValue } from '../history/key-value-bytes.ts'
-import { RangePutReader } from '../history/page-reader.ts'
+import { RangePutReader } from '../history/range-put-reader.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { visitHits } from '../key-index/visit-hits.ts'
 import { keySpan, type MvccReadView } from '../view.ts'
 import { storedBytes } from './measured-range.ts'
 import { rangeAnswer, type RangeReplyKeyValue } from './range.ts'
-import { RangeReadAhead, type WindowSize } from './read-ahead.ts'
+import { ReadAhead, type WindowSize } from './read-ahead.ts'
 
 /** Each time that it has read this many keys singly, a range considers reading ahead. */
 const SAMPLE_KEYS = 1000
@@ -43,7 +43,7 @@ export class RangeCursor {
   #bytes = 0
   /** The counts when reading ahead was last considered. */
   #sampled = { count: 0, diskReads: 0 }
-  #ahead: RangeReadAhead | undefined
+  #ahead: ReadAhead | undefined
 
   constructor(view: MvccReadView, request: RangeRequest, revision: number, limit: number) {
     this.#view = view
@@ -96,7 +96,7 @@ export class RangeCursor {
     kvs: RangeReplyKeyValue[],
     { to }: MvccKeySpan,
     { keysMax, bytesMax }: RangeStep,
-    ahead: RangeReadAhead,
+    ahead: ReadAhead,
   ): number {
     const puts = ahead.next(keysMax, bytesMax)
     let bytes = 0
@@ -153,7 +153,7 @@ export class RangeCursor {
     if (size.records < pages.count) return
     pages.isReadAhead = true
     const remainder = { span, revision: this.#revision, limit }
-    this.#ahead = new RangeReadAhead(this.#view, remainder, size, this.#puts)
+    this.#ahead = new ReadAhead(this.#view, remainder, size, this.#puts)
   }
 
   #windowSize(keysLeft: number): WindowSize {

@@ -1,4 +1,4 @@
-import { FEW_WRITES } from '../key-index/key-count.ts'
+import { FEW_WRITES } from '../key-index/key-counter.ts'
 import type { KeyIndexVisitor } from '../key-index/key-tree.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import type { MvccReadView } from '../view.ts'

@@ -8,12 +8,12 @@ import {
   type RangeRequest,
   type RangeResponse,
 } from '../../../../proto/generated/messages.ts'
-import { KeyIndexHit } from '../key-index/hit.ts'
-import { countKeys } from '../key-index/key-count.ts'
+import { KeyIndexHit } from '../key-index/key-index-hit.ts'
+import { countKeys } from '../key-index/key-counter.ts'
 import type { KeyIndexVisitor } from '../key-index/key-tree.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { keyValueBytes, NO_LEASE } from '../history/key-value-bytes.ts'
-import { RangePutReader } from '../history/page-reader.ts'
+import { RangePutReader } from '../history/range-put-reader.ts'
 import { keySpan, readRevision, type MvccReadView } from '../view.ts'
 
 /** A key-value of a reply. It stays encoded unless fields are left out. */

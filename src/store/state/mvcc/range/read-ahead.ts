@@ -27,7 +27,7 @@ export interface WindowSize {
  * Reads the records of a long range in windows. It fills one window while the other is taken, so
  * that the client has work meanwhile.
  */
-export class RangeReadAhead {
+export class ReadAhead {
   /** The part of the span that is in no window yet; undefined at its end. */
   rest: MvccKeySpan | undefined
   readonly #view: MvccReadView

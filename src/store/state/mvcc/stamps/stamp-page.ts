@@ -7,7 +7,7 @@ import {
 } from '../../../../base/index.ts'
 import { MvccError } from '../errors.ts'
 import { DEAD_PREFIX, deadKey } from '../history/dead-marks.ts'
-import { PAGE_KEY_BYTES, parsePageKey } from '../history/page.ts'
+import { PAGE_KEY_BYTES, parsePageKey } from '../history/history-page.ts'
 
 /** Consecutive revisions that one user wrote within one millisecond. */
 export interface StampRun {

@@ -1,5 +1,5 @@
 import { EventType } from '../../../../proto/generated/messages.ts'
-import type { StoredEvent } from '../event.ts'
+import type { StoredEvent } from '../stored-event.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 import { SpanTree } from './span-tree.ts'
 import type { WatchBatch, Watcher, WatchFilters } from './watcher.ts'

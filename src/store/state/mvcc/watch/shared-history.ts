@@ -16,7 +16,7 @@ export interface UndeliveredHistoryEvents {
  * watches one after another, and each would otherwise read and encode the revision again. Over the
  * limit, the oldest are dropped and read again on demand.
  */
-export class SharedHistoryEvents {
+export class SharedHistory {
   readonly #bytesMax: number
   #read: readonly UndeliveredHistoryEvents[] = []
 

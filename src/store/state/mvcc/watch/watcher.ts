@@ -1,5 +1,5 @@
 import type { ClientPath } from '../../../../base/index.ts'
-import type { StoredEvent } from '../event.ts'
+import type { StoredEvent } from '../stored-event.ts'
 import type { MvccKeySpan } from '../key-index/key-span.ts'
 
 /** Whole revisions, in order. */

@@ -11,7 +11,7 @@ import type {
   ConsoleServerMessage,
   ConsoleSessionInfo,
 } from '../../../../console/protocol/index.ts'
-import type { ChaosHost } from '../host.ts'
+import type { ChaosHost } from '../chaos-host.ts'
 
 const SURVEY_MS = 60_000
 

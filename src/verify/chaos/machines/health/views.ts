@@ -5,7 +5,7 @@ import type { ApiServerConnectionConfig } from '../../../../kube/client/access.t
 import { httpTransport } from '../../../../kube/client/http/http-transport.ts'
 import { isFault } from '../../../../kube/health/finding.ts'
 import { MAIN } from '../../../../os/program/program-path.ts'
-import { DISK, type ChaosHost } from '../host.ts'
+import { DISK, type ChaosHost } from '../chaos-host.ts'
 import { consoleSurvey } from './console.ts'
 import type { DisplayedFinding, HealthViewFindings } from './judge.ts'
 import type { HealthFinding } from '../../../../base/health/finding.ts'

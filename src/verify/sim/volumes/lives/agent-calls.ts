@@ -11,12 +11,12 @@ import { Lease } from '../../../../kube/api/generated/coordination.ts'
 import type { VolumeVersion } from '../../../../kube/api/objects/volume-version.ts'
 import { timeText } from '../../../../kube/api/times.ts'
 import { ApiRefusal } from '../../../../kube/client/api-client.ts'
-import type { SimWorld } from '../../world.ts'
+import type { SimWorld } from '../../sim-world.ts'
 import type { SimNodeMonitor } from '../control-plane.ts'
-import type { VolumeWriteBitset } from '../judge.ts'
+import type { VolumeWriteBitset } from '../volume-sim-judge.ts'
 import type { VolumeSimApiRequest } from '../sim-client.ts'
 import { newestPoint, versionOfFiles } from '../sim-files.ts'
-import type { VolumeSimNode } from '../volume-node.ts'
+import type { VolumeSimNode } from '../volume-sim-node.ts'
 
 interface SimAgentCallCluster {
   readonly world: SimWorld

@@ -1,6 +1,6 @@
 // The restores of a life. They run the commands' own planners and steps, and the ledger judges
 // each exit with status 0.
-import { RestorePointAgentClient } from '../../../../machines/restores/claims/agents.ts'
+import { RestorePointAgentClient } from '../../../../machines/restores/claims/restore-point-agent-client.ts'
 import { prepareClaim, restoreClaim } from '../../../../machines/restores/claims/claim.ts'
 import { planClaims, pointsIn } from '../../../../machines/restores/claims/namespace-claims.ts'
 import { openInPlace, openNew, withFiles } from '../../../../machines/restores/claims/perform.ts'
@@ -23,7 +23,7 @@ import { nodeOfVolume, VOLUME_MARKS } from '../../../../kube/api/objects/local-v
 import { keyOf, type KubeObject, type Resource } from '../../../../kube/api/objects/resource.ts'
 import { storageBytes } from '../../../../kube/csi-protocol/capabilities.ts'
 import { volumeOfClaim } from '../control-plane.ts'
-import type { VolumeWriteBitset } from '../judge.ts'
+import type { VolumeWriteBitset } from '../volume-sim-judge.ts'
 import { AT } from '../sim-api.ts'
 import { newestPoint } from '../sim-files.ts'
 import { fill, findPoint } from './agent-calls.ts'
@@ -34,7 +34,7 @@ import {
   type SimRepositorySnapshot,
   type SimBackupLocation,
   type SimStoreBackupFile,
-} from './place.ts'
+} from './sim-backup-location.ts'
 
 const REPOSITORY = { url: PLACE, password: '' }
 const DOWNLOAD_MS_MAX = 10_000

@@ -1,6 +1,6 @@
 // What the user of a life has been promised. It knows rows and commands, and nothing of how the
 // product decides. Each row is one bit of `Writes`.
-import type { SimVolumeDisk, VolumeWriteBitset } from '../judge.ts'
+import type { SimVolumeDisk, VolumeWriteBitset } from '../volume-sim-judge.ts'
 
 export const LAST_BACKUP = 'a claim that exists never loses its last backup'
 export const HONEST_EXIT =

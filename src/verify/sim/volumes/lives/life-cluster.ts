@@ -20,8 +20,8 @@ import { timeText } from '../../../../kube/api/times.ts'
 import type { KubeClient } from '../../../../kube/client/kube-client.ts'
 import { storageBytes } from '../../../../kube/csi-protocol/capabilities.ts'
 import type { SimHost } from '../../host.ts'
-import type { SimProcessWithDisk } from '../../members/sim-member.ts'
-import type { SimWorld } from '../../world.ts'
+import type { SimProcessWithDisk } from '../../members/sim-process-with-disk.ts'
+import type { SimWorld } from '../../sim-world.ts'
 import {
   handleOf,
   keepPod,
@@ -30,11 +30,11 @@ import {
   VOLUME_SETTINGS,
   volumeOfClaim,
 } from '../control-plane.ts'
-import type { VolumeSimJudgeHooks, VolumeWriteBitset } from '../judge.ts'
-import type { SimNodeVolume, VolumeSimEnvironment } from '../node-volume.ts'
+import type { VolumeSimJudgeHooks, VolumeWriteBitset } from '../volume-sim-judge.ts'
+import type { SimNodeVolume, VolumeSimEnvironment } from '../sim-node-volume.ts'
 import { AT, VolumeSimKubeApi, VolumeSimNetwork, type SimStoreBackup } from '../sim-api.ts'
 import { simClient } from '../sim-client.ts'
-import { VolumeSimNode } from '../volume-node.ts'
+import { VolumeSimNode } from '../volume-sim-node.ts'
 import { answerCommand } from './agent-calls.ts'
 import { HONEST_EXIT, PvcDataLedger } from './ledger.ts'
 

@@ -5,7 +5,7 @@ import { VOLUME_MARKS } from '../../../../kube/api/objects/local-volumes.ts'
 import type { KubeObject } from '../../../../kube/api/objects/resource.ts'
 import { VolumePlacement } from '../../../../kube/api/objects/volume-placement.ts'
 import type { VolumeLifecycleCluster } from './life-cluster.ts'
-import type { SimBackupLocation } from './place.ts'
+import type { SimBackupLocation } from './sim-backup-location.ts'
 
 const NEW_FIELDS = {
   descent: undefined,

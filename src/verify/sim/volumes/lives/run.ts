@@ -1,10 +1,10 @@
 // A life: what a user does to two claims over time, in any order. `../run.ts` has the storms.
 import { errorText, pick } from '../../../../base/index.ts'
 import type { ModelSeedResult } from '../../model-command.ts'
-import { createWorld } from '../../world.ts'
+import { createWorld } from '../../sim-world.ts'
 import { CLAIMS, VolumeLifecycleCluster } from './life-cluster.ts'
 import { repairNodes, STEPS } from './steps.ts'
-import { VolumeLifecycleUser } from './user.ts'
+import { VolumeLifecycleUser } from './volume-lifecycle-user.ts'
 
 const STEPS_PER_LIFE = 14
 const LOTS = Object.entries(STEPS).flatMap((step) =>

@@ -20,7 +20,7 @@ import { storageBytes } from '../../../../kube/csi-protocol/capabilities.ts'
 import { volumeOfClaim } from '../control-plane.ts'
 import { isEarlierState, rowCount, TRUE_STATUS } from './ledger.ts'
 import type { VolumeLifecycleCluster } from './life-cluster.ts'
-import { PLACE, type SimRepositorySnapshot, type SimBackupLocation } from './place.ts'
+import { PLACE, type SimRepositorySnapshot, type SimBackupLocation } from './sim-backup-location.ts'
 
 const EXPECTATION = { wantsBackups: true, intervalMs: 3_600_000 }
 /**

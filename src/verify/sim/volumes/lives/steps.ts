@@ -18,12 +18,12 @@ import { storageBytes, storageText } from '../../../../kube/csi-protocol/capabil
 import { markAroundRecoveries } from '../../../../machines/backups/volumes/marks.ts'
 import { volumeOfClaim } from '../control-plane.ts'
 import { AT } from '../sim-api.ts'
-import type { VolumeSimNode } from '../volume-node.ts'
+import type { VolumeSimNode } from '../volume-sim-node.ts'
 import { HONEST_EXIT, isEarlierState, rowCount } from './ledger.ts'
 import { CLAIMS } from './life-cluster.ts'
 import { forgetLineage } from './older-release.ts'
-import { KEEP } from './place.ts'
-import type { VolumeLifecycleUser } from './user.ts'
+import { KEEP } from './sim-backup-location.ts'
+import type { VolumeLifecycleUser } from './volume-lifecycle-user.ts'
 
 /** `claim` is drawn at random. */
 type VolumeLifecycleStep = (user: VolumeLifecycleUser, claim: string) => Promise<void>
