@@ -34,7 +34,6 @@ const SEALED = [
   'store/raft/transport',
   'store/state',
   'store/member',
-  'store/snapshot',
   'store/server',
   'store/backup/archive',
   'store/backup/changes',
@@ -232,8 +231,8 @@ test('only four known files in the repository mention a PEM private key', (t) =>
   t.equal(found.error, undefined)
   t.strictSame(found.stdout.split('\n').filter(Boolean), [
     // All but the harness's name the type of a PEM block, and hold no key.
-    'src/kube/apiserver/validation/kinds/core/warnings.ts',
     'src/base/pki/certificates.ts',
+    'src/kube/apiserver/validation/kinds/core/warnings.ts',
     'test/harness/certificates.ts',
     'test/kube/differential/cases/core/secrets.ts',
   ])

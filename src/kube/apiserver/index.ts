@@ -1,8 +1,8 @@
 /**
  * The Kubernetes API server, on any etcd v3.
  *
- * - `api-request-pipeline.ts` turns a plain request into a plain response. `transport/` connects it to
- *   HTTP/1.1, HTTP/2 and in-memory clients, and `flow/` bounds requests in number and in time.
+ * - `api-request-pipeline.ts` turns a plain request into a plain response. `transport/` connects it
+ *   to HTTP/1.1, HTTP/2 and in-memory clients, and `flow/` bounds requests in number and in time.
  * - `http/` parses requests and writes responses; `authn/`, `authz/` and `pki/` secure them,
  *   and `audit/` logs them.
  * - `verbs/` has the handlers. Every write takes the path in `write/`, through `merge/` (patches

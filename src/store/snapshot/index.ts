@@ -1,8 +1,8 @@
 /**
- * snapshot: converts between a member's state and etcd's files. It saves and restores snapshot files,
- * which are an etcd database (`bolt/`) followed by its SHA-256, and it adopts etcd's data directory
- * (`adopt/`). For a takeover, it also reads the current keys of a snapshot or of kine's SQLite
- * file.
+ * snapshot: converts between a member's state and etcd's files. It saves and restores snapshot
+ * files, which are an etcd database (`bolt/`) followed by its SHA-256, and it adopts etcd's data
+ * directory (`adopt/`). For a takeover, it also reads the current keys of a snapshot or of kine's
+ * SQLite file.
  *
  * Invariants: etcd restored from a Keelson snapshot serves the same keys, revisions, versions and
  * leases, and so does Keelson restored from either's; all input is checked. A snapshot is written

@@ -156,6 +156,20 @@ void test('writes go on while the place is absent, and the backup catches up', a
   )
 })
 
+void test('a backup stays shut for another password that is not UTF-8 either', async (t) => {
+  const dir = temporaryDir(t)
+  const [right, other] = [join(dir, 'right'), join(dir, 'other')]
+  // Two Russian words in Windows-1251.
+  writeFileSync(right, Buffer.from('efe0f0eeebfc0a', 'hex'))
+  writeFileSync(other, Buffer.from('f1e5eaf0e5f20a', 'hex'))
+  const flags = [`--backup-password-file=${right}`, '--backup-encrypt']
+  const { place, store, save } = await startSaving(t, ...flags)
+  await save('key')
+  await store.member(0).end('SIGTERM')
+  t.match(await restoreAlone(t, place, `--password-file=${other}`), { code: 1, err: /password/ })
+  t.match(await restoreAlone(t, place, `--password-file=${right}`), { code: 0 })
+})
+
 void test('a password encrypts the changes and the snapshots, and can be changed', async (t) => {
   const dir = temporaryDir(t)
   const [old, fresh] = [join(dir, 'old'), join(dir, 'fresh')]

@@ -1,4 +1,5 @@
-// Writes the way to a violation as a transcript, which test/store/raft/core/transcript.test.ts replays.
+// Writes the way to a violation as a transcript, which test/store/raft/core/transcript.test.ts
+// replays.
 import { errorText } from '../../../src/base/index.ts'
 import { RaftScript } from '../../store/raft/core/raft-script.ts'
 import { renderMessage } from '../../store/raft/core/render.ts'

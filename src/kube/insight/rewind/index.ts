@@ -2,9 +2,10 @@
  * insight/rewind: an object's past, and the way back to it.
  *
  * `gather.ts` reads objects as they were and as they are, `decide.ts` turns them into steps by pure
- * functions, and `rewind-step-writer.ts` sends each step by compare-and-swap. It reaches a cluster only through
- * the API, with the user's rights. It never deletes a volume, and no report holds a Secret's value.
- * `backup/` and `plan/` are separate entry points, because they load the API server.
+ * functions, and `rewind-step-writer.ts` sends each step by compare-and-swap. It reaches a cluster
+ * only through the API, with the user's rights. It never deletes a volume, and no report holds a
+ * Secret's value. `backup/` and `plan/` are separate entry points, because they load the API
+ * server.
  */
 export { ApiHistorySource } from './api-history-source.ts'
 export { clusterTime, dataLines, planData, rewindData } from './data.ts'

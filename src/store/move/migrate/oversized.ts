@@ -1,7 +1,6 @@
 import { method, type Init, type PutRequest } from '../../../proto/index.ts'
-import { isTooLarge } from '../../../client/error.ts'
-import type { Client, Op } from '../../../client/index.ts'
-import { toText } from '../../../client/keys.ts'
+import { isTooLarge, type Client, type Op } from '../../../client/index.ts'
+import { bytesToText } from '../../../base/index.ts'
 import { MigrateError } from './migrate-error.ts'
 
 const putMethod = method('etcdserverpb.KV', 'Put')
@@ -20,7 +19,7 @@ export async function putAlone(client: Client, put: Init<PutRequest>): Promise<v
     await client.call(putMethod, put)
   } catch (cause) {
     if (!isTooLarge(cause)) throw cause
-    const key = JSON.stringify(toText(put.key ?? Buffer.of()))
+    const key = JSON.stringify(bytesToText(put.key ?? Buffer.of()))
     const text = `the value of ${key} (${put.value?.length} bytes) exceeds the request limit`
     const advice = 'raise --max-request-bytes there'
     throw new MigrateError('tooLarge', `${text} of the target: ${advice}`, { cause })

@@ -1,6 +1,7 @@
 import type { Locator, Page } from 'playwright-core'
-import { prefix } from '../../../../src/client/index.ts'
+import { op, prefix } from '../../../../src/client/index.ts'
 import { keelson } from '../../../harness/run-keelson.ts'
+import { until } from '../../../harness/until.ts'
 import { card, enter, type Scenarios } from './run-scenario.ts'
 
 const button = (within: Page | Locator, name: string): Locator =>
@@ -226,6 +227,40 @@ export const STORE_SCENARIOS: Scenarios = {
   },
 
   // With a namespace chosen, no survey looks at the members, however often it is repeated.
+  // It comes after the Load view, whose busy prefix its writes would outweigh.
+  'a rewind from the dialog finishes although the page reloads at its first write': async (rig) => {
+    const { t, page, store, signIn } = rig
+    const total = 15_000
+    const keys = prefix('/many/')
+    const count = async () => (await store.range(keys, { countOnly: true })).count
+    for (let at = 0; at < total; at += 125) {
+      const puts = Array.from({ length: 125 }, (_, more) => op.put(`/many/${at + more}`, 'value'))
+      await store
+        .txn()
+        .then(...puts)
+        .commit()
+    }
+    const time = Date.now()
+    await signIn('/keys?prefix=/many/')
+    await store.delete(keys)
+    await page.getByLabel('Time', { exact: true }).selectOption('As far back as possible')
+    await page.getByLabel('Point in time').fill(String(time))
+    await button(page, 'Rewind to this time').click()
+    const dialog = page.getByRole('dialog')
+    await dialog.getByText('15,000 keys will be created').waitFor()
+    await button(dialog, 'Rewind').click()
+    await until('the rewind has begun', async () => (await count()) > 0)
+    await page.reload()
+    let seen = 0
+    await until(
+      () => `all keys are back, and not ${seen}`,
+      async () => (seen = await count()) === total,
+    )
+    t.equal(seen, total)
+    await page.getByText('Rewound 15,000 keys').waitFor()
+    await store.delete(keys)
+  },
+
   'the overview names a killed leader, and forgets it when the member is back': async (rig) => {
     const { t, page, dir } = rig
     await enter(rig, 'leaderless', '/overview')
