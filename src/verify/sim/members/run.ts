@@ -120,6 +120,8 @@ export async function runMemberSeed(
     cluster.names.map((name) => {
       const read = async () => {
         const found = await readMember(name, load.channel(name), revision, DEADLINE_MS, events)
+        // A member that has just restarted serves reads before it has applied its log.
+        if (found.revision < revision) throw new RpcError('Unavailable', `${name} is behind`)
         return { ...found, access: accessOf(cluster.member(name)) }
       }
       return world.settle(onceThere(world.clock, read), QUIET_MS, `the keys of ${name}`)
