@@ -106,7 +106,7 @@ function joined(
       outer.begin?.(context, request)
       inner.begin?.(context, request)
     },
-    enter: outer.enter ?? inner.enter,
+    enter: inTurn(outer.enter, inner.enter),
     refuse: (error) => refused(outer, refused(inner, error)),
     end: (context, error, waitedMs) => {
       inner.end?.(context, error, waitedMs)
@@ -115,6 +115,19 @@ function joined(
     clock: outer.clock ?? inner.clock,
   }
   return { serve, hooks }
+}
+
+/** Each hook may be a guard, so both run, and the second sees the context that the first gave. */
+function inTurn(
+  first: InterceptorEnterHook | undefined,
+  second: InterceptorEnterHook | undefined,
+): InterceptorEnterHook | undefined {
+  if (first === undefined || second === undefined) return first ?? second
+  return (context, request) => {
+    const next = (entered: RpcCallContext) => second(entered, request) ?? entered
+    const entered = first(context, request) ?? context
+    return entered instanceof Promise ? entered.then(next) : next(entered)
+  }
 }
 
 function refused({ refuse }: InterceptorHooks, error: unknown): unknown {
