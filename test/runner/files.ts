@@ -20,8 +20,6 @@ export function fileJobs(names: readonly string[], seed: number, isDebugging: bo
   const withoutHooks = `--require=${resolve('test/no-async-hooks.cjs')}`
   const node = [process.execPath, isDebugging ? '--enable-source-maps' : withoutHooks]
   const strict = process.env['TEST_NO_SKIPS'] === '1' ? 'TEST_NO_SKIPS=1 ' : ''
-  // The gate chooses its own Node, which may not be the one on the developer's PATH.
-  const onNode = `bash .ci/on-node ${Number.parseInt(process.versions.node)}`
   return names.map((name) => {
     const usesPorts = usesDefaultPorts(name)
     const isOnHost = isIn(ON_HOST_NETWORK, name)
@@ -36,7 +34,7 @@ export function fileJobs(names: readonly string[], seed: number, isDebugging: bo
       name,
       argv: isIsolated ? ['unshare', ...OWN_NETWORK, ...argv] : argv,
       env,
-      repeat: `${strict}FRESH_SEED=${seed} ${onNode} npm test -- ${fileOf(name)}`,
+      repeat: `${strict}FRESH_SEED=${seed} npm test -- ${fileOf(name)}`,
       printsTap: true,
       sharing: isIn(ALONE, name) ? 'alone' : sharing,
     }

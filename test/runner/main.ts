@@ -13,7 +13,7 @@ import { selectionText, summaryText } from './report.ts'
 import { appendResult, latest, readResults } from './results.ts'
 import { runJobs } from './run-jobs.ts'
 import { distanceOf, select } from './select.ts'
-import { isIn, SMOKE, suiteOf } from './suites.ts'
+import { suiteOf } from './suites.ts'
 import { changedFiles, fileOf, importsOf, sourceId, sourceSeed, testNames } from './tree.ts'
 
 const USAGE = `usage: npm test [-- [SUITE | WORD...] [OPTION...]]
@@ -21,12 +21,11 @@ const USAGE = `usage: npm test [-- [SUITE | WORD...] [OPTION...]]
 Runs the quick suite, or the test files whose path contains one of the words.
 
 Suites. Unlike .ci/run, they do not run the quick suite first:
-  --smoke          a few short files, for another version of Node
   --lint           the linter and the formatter
   --core           the stories, the promises and the simulators
   --gate           the core, a slice of the rest, and the tests of the latest changes
   --full           the test files that neither the quick suite nor the soak has
-  --all            the same, with the simulators, other versions of Node and a sample of the soak
+  --all            the same, with the simulators and a sample of the soak
 
 Options:
   --list           run nothing, and print what would run; with --gate, also what would not
@@ -43,7 +42,7 @@ const FLAG = { type: 'boolean' } as const
 const TEXT = { type: 'string' } as const
 
 function readArguments() {
-  const suites = { smoke: FLAG, lint: FLAG, core: FLAG, gate: FLAG, full: FLAG, all: FLAG }
+  const suites = { lint: FLAG, core: FLAG, gate: FLAG, full: FLAG, all: FLAG }
   const others = { list: FLAG, since: TEXT, results: TEXT, summary: FLAG, 'record-costs': FLAG }
   const options = { ...suites, ...others, help: FLAG }
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
@@ -77,7 +76,6 @@ function chooseJobs(
   if (unknown !== undefined) throw new Error(`no test file has ${unknown} in its path`)
   if (words.length > 0) return files((name) => words.some((word) => fileOf(name).includes(word)))
   if (args.lint) return lintJobs()
-  if (args.smoke) return files((name) => isIn(SMOKE, name))
   if (!(args.full || args.all || args.core || args.gate))
     return files((name) => suiteOf(name) === 'quick')
 

@@ -67,9 +67,9 @@ function runner(...args: readonly string[]) {
 }
 
 void test("the test runner's suite lists name only tests and paths that exist", async (t) => {
-  const { SMOKE, ALONE, ON_HOST_NETWORK, AREAS, ALLOWED_SKIPS } = suites
+  const { ALONE, ON_HOST_NETWORK, AREAS, ALLOWED_SKIPS } = suites
   const skipping = ALLOWED_SKIPS.map(({ file }) => file)
-  const lists = [SMOKE, ALONE, ON_HOST_NETWORK, skipping, ...Object.values(AREAS)]
+  const lists = [ALONE, ON_HOST_NETWORK, skipping, ...Object.values(AREAS)]
   t.strictSame(
     lists.flat().filter((entry) => !ALL.some(({ name }) => isIn([entry], name))),
     [],
@@ -220,6 +220,6 @@ void test(
 
 void test('the test runner rejects an unknown test name or flag and runs nothing', async (t) => {
   t.match(runner('base/crc', 'no-such-test'), { status: 2, stderr: /has no-such-test in its path/ })
-  t.match(runner('--core', '--smoke'), { status: 2, stderr: /one suite/ })
+  t.match(runner('--core', '--full'), { status: 2, stderr: /one suite/ })
   t.match(runner('--al'), { status: 2, stderr: /--al/ })
 })

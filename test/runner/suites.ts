@@ -32,16 +32,6 @@ export function suiteOf(name: string): Suite {
   return SUITE_BY_FOLDER.find(([folder]) => name.startsWith(folder))?.[1] ?? 'quick'
 }
 
-/** `npm test -- --smoke`, for a first try of a newer Node. */
-export const SMOKE = [
-  'kube/client/client',
-  'kube/apiserver/transport/transports',
-  'e2e/basics/up-watch',
-  'e2e/basics/client-connect',
-  'cli/bundle',
-  'tidy/quick-loop',
-]
-
 /**
  * The end-to-end tests of each folder of src/. They start `keelson` as a program, so their imports
  * do not show what they test.

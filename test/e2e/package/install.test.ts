@@ -29,10 +29,6 @@ const STARTS = Number(process.env['PACKAGE_STARTS'] ?? 1)
 const PROGRAM = `
 import { compare, connect, op, pages, prefix, type KeyValue } from 'keelson'
 import { method } from 'keelson/proto'
-import { connect as connectAsBefore } from 'keelson/dist/src/client/index.js'
-import { realClock, realRandom } from 'keelson/dist/src/member/index.js'
-import { method as methodAsBefore } from 'keelson/dist/src/proto/index.js'
-import { http2Engine } from 'keelson/dist/src/rpc/http2/index.js'
 
 const endpoints = process.argv.slice(2)
 const client = connect({ endpoints })
@@ -40,17 +36,9 @@ const { revision } = await client.txn().if(compare.missing('n')).then(op.put('n'
 const found: KeyValue[] = []
 for await (const page of pages(client, prefix('n'), revision)) found.push(...page)
 await client.call(method('etcdserverpb.Maintenance', 'Alarm'), {}, { kind: 'read' })
+const { members } = await client.call(method('etcdserverpb.Cluster', 'MemberList'), {})
+console.log(found[0]?.valueText, (await client.get('greeting'))?.valueText, members.length)
 client.close()
-
-const old = connectAsBefore({
-  endpoints,
-  openChannel: (url) => http2Engine.connect(url),
-  clock: realClock,
-  random: realRandom(),
-})
-const { members } = await old.call(methodAsBefore('etcdserverpb.Cluster', 'MemberList'), {})
-console.log(found[0]?.valueText, (await old.get('greeting'))?.valueText, members.length)
-old.close()
 
 // @ts-expect-error: the types are real, not any
 export const wrong = () => connect({ endpoints: 2379 })

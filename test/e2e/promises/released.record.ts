@@ -1,6 +1,6 @@
 // Records the commands, flags, scripts and exports of the last release, from its build.
 import { deepStrictEqual } from 'node:assert'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { format, resolveConfig } from 'prettier'
 import { readHelp } from './read-help.ts'
@@ -53,12 +53,17 @@ for (const [path, module] of Object.entries(PUBLIC)) {
 }
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const scripts = readdirSync(join(root, 'cluster-scripts')).filter((name) => name.endsWith('.sh'))
+const manual = globSync(['README.md', 'docs/performance.md', 'docs/{store,cluster}/**/*.md'], {
+  cwd: root,
+})
+  .map((page) => readFileSync(join(root, page), 'utf8'))
+  .join('\n')
 
 const released: Released = {
   commands,
-  npmScripts: union(Object.keys(manifest.scripts)),
+  npmScripts: union(manual.match(/(?<=npm run )\w[\w:]*/g) ?? []),
   clusterScripts: union(scripts),
-  importPaths: union(Object.keys(manifest.exports)),
+  importPaths: union(Object.keys(manifest.exports).filter((path) => !path.startsWith('./dist/'))),
   exports,
 }
 if (process.env['RECORD_CHECK'] === '1') {

@@ -1,2 +1,0 @@
-// Releases had this script here.
-await import('./build/bundle.mjs')
