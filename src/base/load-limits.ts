@@ -4,9 +4,6 @@ import { decodeJson, type JsonRecord } from './json-record.ts'
 /** The most limits that a store can have. Each request is compared with all of them. */
 export const LOAD_LIMITS_MAX = 256
 
-/** What a load report says of a member that enforces no limits, because it is too old. */
-export const OLDER_RELEASE_ERROR = 'its release does not count load'
-
 /** What a limit can bound. */
 export const LIMITED_MEASURES = [
   'requestsPerSecond',

@@ -28,11 +28,6 @@ export function serveParent<Calls extends ChildCallTable<Calls>>(
   const answer = async (request: ChildProcessRequest, handle: SendHandle): Promise<void> => {
     if (request === 'stop') return onStop()
     const { id, name, argument } = request
-    // A release before 0.4.0 has started this child, and would wait for its answer for ever.
-    if (id === undefined) {
-      process.stderr.write("keelson: the program's files were replaced while it ran; restart it\n")
-      process.exit(1)
-    }
     try {
       const result = await calls[name as keyof Calls](argument as never, handle as never)
       if (result instanceof EventEmitter) handOver({ id }, result as NonNullable<SendHandle>)

@@ -60,10 +60,3 @@ void test('calls to a child process that cannot be spawned fail with the cause',
   })
   await t.rejects(child.call('double', 1), /it has ended: .*ENOENT/)
 })
-
-void test("a child process exits with 1 on a message from an older release's parent", async (t) => {
-  const child = start(t, '')
-  child.process.send({ type: 'take', input: {} })
-  await child.ended
-  t.equal(child.process.exitCode, 1)
-})

@@ -34,11 +34,8 @@ export class EtcdMoveSocketClient {
   }
 
   /** What `move check` warns of, for all members. */
-  async warnings(): Promise<readonly HealthFinding[]> {
-    // A member of 0.5.0 answers with all findings of its leader, or with its status.
-    const reply = await this.#ask<unknown>({ type: 'check' }, CHECK_MS + ANSWER_MS)
-    const findings: readonly HealthFinding[] = Array.isArray(reply) ? reply : []
-    return findings.filter(({ level }) => level === 'warning')
+  warnings(): Promise<readonly HealthFinding[]> {
+    return this.#ask({ type: 'check' }, CHECK_MS + ANSWER_MS)
   }
 
   /** Repeats an order until a leader has taken it, or the cluster is open. */

@@ -7,7 +7,6 @@ import {
   bytesToLatin1,
   counted,
   equalBytes,
-  OLDER_RELEASE_ERROR,
   printable,
   shellBytes,
   textToBytes,
@@ -21,7 +20,7 @@ import type {
   MemberLoad,
   PrefixLoad,
 } from '../../proto/index.ts'
-import { NOT_CHECKED, type HealthFinding, notChecked } from '../../base/health/finding.ts'
+import { type HealthFinding, notChecked } from '../../base/health/finding.ts'
 import { verdictsOf } from './codes.ts'
 
 /** The period that the thresholds are meant for. */
@@ -240,11 +239,7 @@ function judgeReport(member: MemberLoad, { members }: LoadResponse): HealthFindi
   const isUp = members.some(({ peers }) => peers.some((peer) => peer.id === id && peer.isUp))
   if (error === '' || !isUp) return undefined
   const message = `The load of the member ${printable(name)} was not checked.`
-  if (error !== OLDER_RELEASE_ERROR) return notChecked('load', printable(error), message)
-  // A rolling upgrade is no reason for a warning, unless it defeats the operator's limits.
-  return members.some(({ limitsRevision }) => limitsRevision > 0)
-    ? notChecked('load', `${error}, and enforces no limits`, message)
-    : hint(NOT_CHECKED, message, error)
+  return notChecked('load', printable(error), message)
 }
 
 function judgeDisk({ name, disk }: MemberLoad): HealthFinding | undefined {

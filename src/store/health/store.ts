@@ -110,7 +110,7 @@ export function askEndpoint(store: Client, endpoint: string): Promise<EndpointSt
   )
 }
 
-/** Why the store is slow. Undefined for etcd and older releases, which do not count their load. */
+/** Why the store is slow. Undefined for etcd, which does not count its load. */
 export async function checkLoad(
   store: Client,
   options: WireCallOptions = {},

@@ -10,6 +10,7 @@
  * - load/: which clients and prefixes cause the load, and the operator's limits on them.
  * - api.ts: `Member`, which the gRPC services call.
  * - disk/: the data directory, and the layers under the log and the state, on LevelDB or in memory.
+ *   Its folder migrations/ has what opens the directories of earlier releases.
  * - identity/: which store this is, how its members agree on that, and reports of other stores.
  * - context.ts: what all parts of a running member share.
  * - loop/: the Raft Ready loop, proposals, linearizable reads and snapshot transfer.
@@ -18,7 +19,7 @@
  * - upkeep/: background work such as flushing, compaction, leases and the quota.
  * - peer-events.ts: routes the traffic from peers to these parts.
  * - running-member.ts: puts these parts together.
- * - lifecycle/: bootstrap, join, restore, upgrade and start.
+ * - lifecycle/: bootstrap, join, restore and start.
  * - debug/: the debug socket, and network wrappers for fault tests.
  *
  * Invariants:

@@ -34,7 +34,7 @@ import { peerEvents } from './peer-events.ts'
 import { Proposer } from './loop/proposer.ts'
 import { Replication, type ReplicationEvents } from './loop/replication.ts'
 import type { SnapshotTransfer } from './loop/snapshot-transfer.ts'
-import { readsSpans, WideTxns } from './loop/wide-txns.ts'
+import { proposeWide, readsSpans, serveWideTxns } from './loop/wide-txns.ts'
 import { storeMetrics, type MemberMetrics, type MemberStatus } from './metrics/member-metrics.ts'
 import { Housekeeper } from './upkeep/housekeeper.ts'
 import { Leases } from './upkeep/leases.ts'
@@ -66,7 +66,6 @@ export class RunningMember implements Member {
   readonly #keeper: Housekeeper
   readonly #leases: Leases
   readonly #proposer: Proposer
-  readonly #wideTxns: WideTxns
   readonly #loadReports: LoadReporter
   readonly #floodBrake: FloodBrake
   readonly #storeGuard: StoreGuard
@@ -105,7 +104,7 @@ export class RunningMember implements Member {
     })
     this.peerCalls = new PeerCalls(context.transport, context.options.laterPeerCalls)
     this.peerCalls.serve(CLOCK_CALL, () => replication.clusterClock.answer())
-    this.#wideTxns = new WideTxns(context, this.#proposer, this.peerCalls)
+    serveWideTxns(this.peerCalls)
     this.#loadReports = new LoadReporter(context, this, replication, this.peerCalls)
     this.#floodBrake = new FloodBrake(context, replication, this.peerCalls, this.load.mix)
     this.#storeGuard = new StoreGuard(context, replication)
@@ -209,7 +208,8 @@ export class RunningMember implements Member {
 
   propose(request: ProposedRequest, caller: Caller): Later<ApplyReply> {
     const mayBeWide = request.txn !== undefined && readsSpans(request.txn)
-    return (mayBeWide ? this.#wideTxns : this.#proposer).propose(request, caller)
+    if (mayBeWide) return proposeWide(this.#proposer, request, caller)
+    return this.#proposer.propose(request, caller)
   }
 
   linearizable(): Later<void> {
@@ -354,7 +354,6 @@ export class RunningMember implements Member {
       },
       ticked: () => {
         this.#keeper.ticked()
-        this.#wideTxns.ticked()
         this.#loadReports.ticked()
         if (this.#replication.fullDisk.error === undefined) this.membership.ticked()
       },

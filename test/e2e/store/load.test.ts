@@ -202,7 +202,7 @@ void test(
     const { url } = await startLoneMember(t, 'etcd', join(temporaryDir(t), 'etcd'), place)
     const run = runnerOf(t, url)
     for (const line of ['top --prefixes', 'limit set --prefix /a --requests 1']) {
-      t.match(await run(line), { code: 4, err: /etcd or an older release/ })
+      t.match(await run(line), { code: 4, err: /the endpoint is etcd/ })
     }
     t.match(await run('status'), { code: 0, err: /^$/ })
   },

@@ -1,5 +1,4 @@
 import { test } from 'tap'
-import { OLDER_RELEASE_ERROR } from '../../../src/base/index.ts'
 import { ClientError, type Client } from '../../../src/client/index.ts'
 import { judgeLoad } from '../../../src/store/health/load.ts'
 import { checkLoad } from '../../../src/store/health/store.ts'
@@ -129,7 +128,6 @@ const SLOW: Readonly<Record<string, readonly [Report, RegExp]>> = {
     withPeer({}, 0, 'no answer'),
     /^warning NotChecked: The load of the member m2 was not checked; no answer$/,
   ],
-  'a peer of an older release': [withPeer({}, 0, OLDER_RELEASE_ERROR), /^ok NotChecked: .* m2 /],
   'a distant peer': [withPeer({ roundTripMicros: 2e5 }, 2e5), /^ok PeerSlow: .* takes 200 ms/],
   'a stalled watcher': [
     withWatch({ behindRevisions: 9000, isStalled: true }),

@@ -117,13 +117,11 @@ test('healthy members report no divergence under load, restarts and membership c
   }
 })
 
-test('the divergence check compares checksums only at the same index, and skips older versions', async (t) => {
+test('the divergence check compares checksums only at the same index', async (t) => {
   const same = [[256, 1]]
   const other = [[256, 2]]
   t.strictSame(await told(same, other), [3n])
   t.strictSame(await told(same, [[257, 2]]), [], 'another index')
-  t.strictSame(await told(same, undefined), [], 'an earlier version does not differ')
-  t.strictSame(await told(undefined, other), [], 'nor does it make a majority')
 })
 
 test('the membership checksum covers IDs, URLs, flags, published names and removed members', (t) => {
@@ -173,7 +171,7 @@ function accusations({ world }: SimulatedStore): number {
 }
 
 /** Who has an alarm after a leader with the sum 1 at index 256 has had these answers. */
-async function told(...answers: readonly (number[][] | undefined)[]): Promise<readonly bigint[]> {
+async function told(...answers: readonly number[][][]): Promise<readonly bigint[]> {
   const odd: bigint[] = []
   await new DivergenceCheck(SILENT_LOG, {
     self: 1n,

@@ -2,6 +2,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
 import {
+  aroundStore,
   bytesToLatin1,
   concatBytes,
   latin1ToBytes,
@@ -10,6 +11,7 @@ import {
   type DiskScanOptions,
   type DiskStoreReadView,
   type DiskWrite,
+  type MemberDataDisk,
   type OrderedKeyValueDb,
   type Random,
 } from '../../../src/base/index.ts'
@@ -73,7 +75,7 @@ test('the ordered store matches a plain map under random writes and crashes', as
   }
 })
 
-test('the riders of an earlier release are read, and the first batch replaces them', async (t) => {
+test('opening a state replaces its riders, also if a crash interrupts it', async (t) => {
   for (const seed of seedsOf(t, 5)) {
     const random = seededRandom(seed)
     const disk = new MemoryDisk({ clock: rushingClock(), random })
@@ -93,23 +95,30 @@ test('the riders of an earlier release are read, and the first batch replaces th
     }
     await old.close()
 
+    const crashing: MemberDataDisk = Object.create(disk)
+    crashing.open = async (path, visit) => {
+      const opened = await disk.open(path, visit)
+      return aroundStore(opened, {
+        batch: async (writes) => {
+          await opened.batch(writes, { sync: false })
+          disk.crash(random)
+          throw new Error('crashed')
+        },
+        close: async () => {},
+      })
+    }
+    await t.rejects(openHistoryLast(crashing, 'state'), /crashed/)
+
     const visited = new Map<string, string>()
     const store = await openHistoryLast(disk, 'state', (key, value) => {
       visited.set(bytesToLatin1(key), bytesToLatin1(value))
     })
     t.equal(textOf(visited), textOf(wanted), 'opening shows the newest marks, and no rider')
     t.equal(await difference(store, wanted, random), undefined, 'so do reads')
-    const before = new Map(wanted)
-    const pinned = store.snapshot()
-    const pages = [10, 11, 12].map((main) => want(pageKey({ main, sub: 0 })))
-    await store.batch([...pages, want(POSITION)], { sync: true })
-    t.equal(await difference(pinned, before, random), undefined, 'a snapshot stays')
-    t.equal(await difference(store, wanted, random), undefined, 'reads show the batch')
-    await pinned.close()
     await store.close()
 
     const plain = await disk.open('state')
-    t.equal(await difference(plain, wanted, random), undefined, 'no rider is left or added')
+    t.equal(await difference(plain, wanted, random), undefined, 'no rider is left')
     await plain.close()
   }
 })

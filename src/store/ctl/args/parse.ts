@@ -106,7 +106,7 @@ function fallbacks(flags: CtlFlagSpecs): object {
   return Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, flag.fallback]))
 }
 
-/** These yield an abbreviation to the commands that released versions already had. */
+/** Keelson's own commands, which leave an abbreviation to those of etcdctl. */
 const LATER_COMMANDS = ['history', 'rewind']
 
 function childOf(command: CtlCommand | undefined, word: string): CtlCommand | undefined {

@@ -101,7 +101,7 @@ async function readLimits(ctl: CommandContext): Promise<Limits> {
   const client = await ctl.client()
   const stored = await client.call(getMethod, {}, { kind: 'read' }).catch(unlessUnimplemented)
   if (stored !== undefined) return stored
-  const reason = 'the endpoint is etcd or an older release of Keelson'
+  const reason = 'the endpoint is etcd'
   throw new CtlError('badFeature', `this store has no record of limits: ${reason}`)
 }
 

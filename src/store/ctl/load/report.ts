@@ -13,7 +13,7 @@ export async function readLoad(ctl: CommandContext, seconds: number): Promise<Lo
     .call(reportMethod, { seconds }, { kind: 'read' })
     .catch(unlessUnimplemented)
   if (load !== undefined) return load
-  const reason = 'the endpoint is etcd or an older release of Keelson'
+  const reason = 'the endpoint is etcd'
   throw new CtlError('badFeature', `this store neither counts nor limits its load: ${reason}`)
 }
 

@@ -4,21 +4,15 @@ import { DAMAGE_ADVICE } from '../../raft/log/index.ts'
 import { copiesOf, readChecksummed, readMirrored, writeMirrored } from './checksummed-file.ts'
 import { VOTE_FILE } from './vote-file.ts'
 
-/**
- * The data directory's format, raised when an older Keelson could not read it. Format 1 stored
- * history as one record per write instead of pages, format 2 had no checksums in the state, format
- * 3 kept some state records after the history, and format 4 kept all values in LevelDB.
- */
+/** The data directory's format, raised when the last release could not read it. */
 const FORMAT = 5
 /**
  * The format of a cluster that began with a move from etcd: format 5 with the move's record and
- * entries. Other directories keep format 5, so that an older Keelson still opens them.
+ * entries. Other directories keep format 5, so that they need no migration.
  */
 const FORMAT_MOVED = 6
-/** From this format on, the identity's checksum is the present one. */
-const FORMAT_SUMMED = 4
-/** The oldest format that `readMember` upgrades. */
-const FORMAT_READ = 2
+/** The format of the first release, which `readMember` upgrades. */
+const FORMAT_READ = 4
 /** The file that identifies the member. */
 export const IDENTITY = 'member.json'
 
@@ -146,7 +140,7 @@ async function readLine(disk: MemberDataDisk): Promise<string | undefined> {
     // Another format may use another checksum, so read only its format number.
     const [line = ''] = bytesToLatin1((await disk.readFile(IDENTITY)) ?? EMPTY_BYTES).split('\n')
     const { format } = parseRecord(line)
-    if (format < FORMAT_SUMMED || format > FORMAT_MOVED) return line
+    if (format < FORMAT_READ || format > FORMAT_MOVED) return line
     throw damaged(cause)
   }
 }

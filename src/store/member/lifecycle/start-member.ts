@@ -24,7 +24,7 @@ import { MemberStorage } from '../disk/member-storage.ts'
 import { RunningMember } from '../running-member.ts'
 import { reportFlawedFiles, reportMissingVoteFile } from '../repair/small-files.ts'
 import { forceNewCluster, noteForced } from './force-new-cluster.ts'
-import { readMember } from './upgrade-data.ts'
+import { readMember } from '../disk/migrations/format-4.ts'
 
 /**
  * Opens the member on `deps.disk`, or bootstraps or joins a cluster, and starts it. Lost data is

@@ -12,7 +12,7 @@ import type { MemberDeps } from '../options.ts'
 import { membersAtEnd } from './members-at-end.ts'
 import { VoteFile } from '../disk/vote-file.ts'
 import { makeOnlyMember } from './force-new-cluster.ts'
-import { readMember } from './upgrade-data.ts'
+import { readMember } from '../disk/migrations/format-4.ts'
 
 /** A summary of a stopped member's directory. */
 export interface Survivor extends DataDirIdentity {

@@ -1,6 +1,5 @@
 import { decodeJson, EMPTY_BYTES, encodeJson, type Clock } from '../../../base/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
-import { isUnknownCall } from './peer-calls.ts'
 
 /** The call by which a member asks a peer for its wall clock. */
 export const CLOCK_CALL = 'member/clock'
@@ -122,10 +121,9 @@ export class ClusterClock {
       const answeredAt = this.#clock.now()
       if (typeof time !== 'number' || answeredAt - askedAt > ANSWER_MS) this.#askAgainSoon()
       else reading.offset = time - (askedAt + answeredAt) / 2
-    } catch (error) {
-      // An older release has no answer. After any other failure, the last answer still counts.
-      if (isUnknownCall(error)) reading.offset = undefined
-      else this.#askAgainSoon()
+    } catch {
+      // The last answer still counts.
+      this.#askAgainSoon()
     } finally {
       timer.cancel()
     }

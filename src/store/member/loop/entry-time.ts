@@ -6,8 +6,7 @@ const timeCodec = codec('keelson.past.TimedEntry')
 
 /**
  * Adds the leader's time to the first request of a batch. The entries after it share that time.
- * Protobuf merges concatenated messages, so the request is not decoded, and older releases skip the
- * field.
+ * Protobuf merges concatenated messages, so the request is not decoded.
  */
 export function withEntryTime(
   proposals: readonly RaftProposal[],

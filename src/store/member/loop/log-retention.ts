@@ -33,10 +33,6 @@ export class LogRetention {
   /** Whether a peer may lack the entries before `index`. A follower knows only which is down. */
   isNeededBefore({ progress }: Pick<RaftStatus, 'progress'>, index: number): boolean {
     if (progress.length > 0) return progress.some(({ matched }) => matched + 1 < index)
-    return this.isPeerDown()
-  }
-
-  isPeerDown(): boolean {
     return this.#transport.peers().some(({ upSince }) => upSince === undefined)
   }
 

@@ -5,7 +5,7 @@ const ANSWER_MS = 2000
 
 type RaftPeerRpcHandler = (body: Uint8Array) => Promise<Uint8Array>
 
-/** Whether a peer has refused a call because it serves none of that name, as an older one does. */
+/** Whether a peer has refused a call because it serves none of that name. */
 export function isUnknownCall(error: unknown): boolean {
   return error instanceof NetworkError && error.peerCode === 'notLeader'
 }

@@ -15,8 +15,8 @@ export interface RecentMemberChecksums {
   readonly applied: number
   readonly marks: readonly HistoryChecksumMark[]
   /**
-   * Checksums of all other records; empty from an older version. A version that computes them
-   * differently must send them under another name, or it will appear to diverge.
+   * Checksums of all other records. A version that computes them differently must send them under
+   * another name, or it will appear to diverge.
    */
   readonly records: readonly RecordChecksumMark[]
 }
@@ -90,8 +90,7 @@ export class DivergenceCheck {
     }
     if (!isEqual) return
     const equal = [...history.sums.keys()]
-    const isCleared = (id: bigint) => records.sums.has(id) || trails.get(id)?.records.length === 0
-    await this.#clearAlarms([self, ...peers], equal, isCleared)
+    await this.#clearAlarms([self, ...peers], equal, (id) => records.sums.has(id))
   }
 
   /** Answers the leader's requests; undefined for any other method. */
@@ -209,8 +208,7 @@ function decodeTrail(bytes: Uint8Array): RecentMemberChecksums {
   const { allRecords, applied, marks } = decodeJson(bytes) ?? {}
   return {
     applied: Number(applied),
-    // An older version does not report its applied index, and is left out.
-    marks: applied === undefined ? [] : decodeMarks(marks),
+    marks: decodeMarks(marks),
     records: decodeMarks(allRecords).map(({ revision: index, sum }) => ({ index, sum })),
   }
 }

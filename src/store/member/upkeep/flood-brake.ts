@@ -59,7 +59,7 @@ export class FloodBrake {
     await askInTime(this.#context.deps.clock, (signal) =>
       this.#peerCalls.ask(peer, PAUSE_CALL, EMPTY_BYTES, signal),
     ).catch(() => {
-      // A peer that is down has no flood, and an older one cannot pause.
+      // A peer that is down has no flood.
     })
     this.#asked.delete(peer)
   }

@@ -70,8 +70,6 @@ export class Housekeeper {
   #work: Promise<void> = Promise.resolve()
   #flushingSoon = false
   #truncating = false
-  /** The latest wide transaction for which the log was truncated. */
-  #forgottenTxnIndex = 0
   #compacting = false
   #isApplyingDeletes = false
   #warmedUp = false
@@ -103,7 +101,6 @@ export class Housekeeper {
   applied(): void {
     this.#scheduleFlush()
     this.#truncateLog()
-    this.#forgetWideTxn()
     this.#compact()
     this.#applyLateDeletes()
   }
@@ -329,17 +326,6 @@ export class Housekeeper {
     const isNeeded = this.#retention.isNeededBefore(this.#replication.loop.status, firstKept)
     // A follower catches up faster from the log, unless that is much larger than a snapshot.
     return isNeeded ? LIMITS.logBytes + historyBytes : usual
-  }
-
-  /**
-   * A peer that is down may return with Keelson 0.4, which would refuse a wide transaction and
-   * diverge. Without that entry in the log, the peer gets its outcome in a snapshot.
-   */
-  #forgetWideTxn(): void {
-    const { wideTxnIndex } = this.#storage.machine
-    if (wideTxnIndex <= this.#forgottenTxnIndex || !this.#retention.isPeerDown()) return
-    this.#forgottenTxnIndex = wideTxnIndex
-    this.#forgetLog(wideTxnIndex)
   }
 
   /** Truncates the log up to the applied entry `last`, whatever its followers need. */

@@ -1,17 +1,11 @@
-import {
-  decodeJson,
-  encodeJson,
-  errorText,
-  Fifo,
-  OLDER_RELEASE_ERROR,
-} from '../../../base/index.ts'
+import { decodeJson, encodeJson, errorText, Fifo } from '../../../base/index.ts'
 import type { RaftStatus } from '../../raft/core/index.ts'
 import type { Member } from '../api.ts'
 import type { MemberContext } from '../context.ts'
 import { LOAD_HISTORY_MS, LOAD_STEP_MS } from '../load/history.ts'
 import type { DiskReport, MemberLoadAnswer, MemberLoadReport, PeerReport } from '../load/report.ts'
 import { countWatches, laggingWatches } from '../load/watches.ts'
-import { askInTime, isUnknownCall, type PeerCalls } from '../loop/peer-calls.ts'
+import { askInTime, type PeerCalls } from '../loop/peer-calls.ts'
 import type { Replication } from '../loop/replication.ts'
 
 const REPORT_CALL = 'load/report'
@@ -79,8 +73,7 @@ export class LoadReporter {
         const report: unknown = await this.#ask(id, REPORT_CALL, { periodMs })
         return { id, name, report: report as MemberLoadReport }
       } catch (error) {
-        const isOlder = isUnknownCall(error)
-        return { id, name, error: isOlder ? OLDER_RELEASE_ERROR : errorText(error) }
+        return { id, name, error: errorText(error) }
       }
     })
     return Promise.all(answers)

@@ -2,7 +2,6 @@ import { EMPTY_BYTES, sleep } from '../../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
-import { isUnknownCall } from '../loop/peer-calls.ts'
 
 /** The peer call. Its reply is one byte: 1 if the peer has room, and 0 if not. */
 const HAS_ROOM = 'disk/hasRoom'
@@ -91,10 +90,8 @@ export class LowSpacePolicy {
     try {
       const [hasRoom] = await transport.call(peer, HAS_ROOM, EMPTY_BYTES, limit.signal)
       return this.#note(peer, hasRoom === 1)
-    } catch (error) {
-      if (limit.signal.aborted) return this.#withRoom.has(peer)
-      // An older version does not know the call. It raises the alarm itself if it lacks room.
-      return this.#note(peer, isUnknownCall(error))
+    } catch {
+      return limit.signal.aborted ? this.#withRoom.has(peer) : this.#note(peer, false)
     } finally {
       timer.cancel()
     }

@@ -42,7 +42,7 @@ const unsureContext = new TextEncoder().encode('Unsure')
  * - A heartbeat's round, a read's id and a transfer's target are 8 big-endian bytes in `context`.
  * - Votes and their replies carry the commit index in `commit` and its term in `rejectHint`.
  * - An append that needs no reply sets `reject`.
- * - An unsure vote is a rejection with a `context`, so that an older version does not count it.
+ * - An unsure vote is a rejection with a `context`.
  */
 export function toWire(message: Message): WireMessage {
   // Every message has the same shape, which keeps the encoder monomorphic.

@@ -11,9 +11,8 @@ export const APPLY_PREFIX = 0x61
 export const POSITION_KEY = apply('position')
 
 /**
- * The key of Raft's configuration, the history checksum and the {@link AppliedMoment}. They share a
- * record because an older Keelson that receives this state rejects an unknown key, but not an
- * unknown field.
+ * The key of Raft's configuration, the history checksum and the {@link AppliedMoment}. A member of the
+ * last release rejects a state with an unknown key, but not an unknown field of this record.
  */
 export const CONF_KEY = apply('conf')
 
@@ -26,7 +25,7 @@ export interface AppliedPosition {
   readonly term: number
 }
 
-/** Where the state is in time. An older Keelson drops this when it applies an entry. */
+/** Where the state is in time. A state of Keelson 0.5 or earlier lacks this. */
 export interface AppliedMoment {
   readonly revision: number
   /** The latest time in the log, and the term of the leader that put it there; or else 0. */

@@ -104,8 +104,6 @@ export class StateMachine {
   readonly alarms: AlarmStore
   readonly move: MoveApplier
   readonly journal: RecordJournal
-  /** The latest entry since this start that Keelson 0.4 would apply differently; 0 if none. */
-  wideTxnIndex = 0
   readonly #backend: CountedBackend
   #position: AppliedPosition = { index: 0, term: 0 }
   /** The position that the backend has. */
@@ -279,7 +277,6 @@ export class StateMachine {
     if (this.move.isUnderWay && (isOfKeys(request) || authChangeOf(request) !== undefined)) {
       throw new ApplyError('moving', 'this cluster follows another etcd until the cut-over')
     }
-    if (request.wideTxn !== undefined) this.wideTxnIndex = index
     return runRequest(this, request, index)
   }
 

@@ -16,7 +16,7 @@ import { ValueFiles } from '../../../../src/store/member/disk/level/value-files.
 import { encodePointer } from '../../../../src/store/member/disk/values/pointer.ts'
 import { createReadAhead } from '../../../../src/store/member/disk/values/read-ahead.ts'
 import { VALUE_LIMITS } from '../../../../src/store/member/index.ts'
-import { readMember } from '../../../../src/store/member/lifecycle/upgrade-data.ts'
+import { readMember } from '../../../../src/store/member/disk/migrations/format-4.ts'
 import { readCut } from '../../../../src/store/member/disk/cut-marker.ts'
 import { HEAD_KEY } from '../../../../src/store/raft/log/index.ts'
 import { bytes, collect, del, noise } from './fixture.ts'

@@ -55,11 +55,7 @@ function summaryOf({ total, coveredMs }: ConsoleStoreLoad): string {
 }
 
 function NotCounted(): VNode {
-  return (
-    <Empty title="This store does not count its load">
-      It is an etcd, or an older release of Keelson.
-    </Empty>
-  )
+  return <Empty title="This store does not count its load">It is an etcd.</Empty>
 }
 
 function Load({ load, params }: { load: ConsoleStoreLoad; params: ConsoleRouteParams }): VNode {

@@ -25,10 +25,8 @@ export interface StampRun {
 }
 
 /**
- * Released versions refuse a state with an unknown prefix, but they skip the dead marks of a page
- * that does not exist. So stamps are stored as if they were marks of pages at revision 0, which no
- * history has, and are padded to the size of marks. An older member can then open the data, and
- * can take a snapshot from a newer one.
+ * Stamps are stored as if they were dead marks of pages at revision 0, which no history has, and
+ * are padded to the size of marks.
  */
 export function stampPageKey(number: number): Uint8Array {
   return deadKey({ main: 0, sub: number })
