@@ -5,6 +5,7 @@ import { FINDINGS_PAGES } from './findings-page.ts'
 
 /** These files define codes that are also the type of a condition or the reason of an Event. */
 const SHARED_NAMES = [
+  'base/health/finding.ts',
   'kube/api/objects/pod-network.ts',
   'kube/api/objects/reports/disk-space.ts',
   'kube/api/objects/local-volumes.ts',

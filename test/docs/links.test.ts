@@ -92,7 +92,9 @@ test('every source file that a docs page names exists', (t) => {
   const named = findAll(/`([\w/-]+\/[\w.-]+\.(?:ts|mjs|service)|(?:src|test)\/[\w/-]+)`/g)
   const missing = named.filter(
     ({ text }) =>
-      !['.', 'src', 'src/kube', 'test/harness'].some((base) => existsSync(join(base, text))),
+      !['.', 'src', 'src/store', 'src/kube', 'test/harness'].some((base) =>
+        existsSync(join(base, text)),
+      ),
   )
   t.ok(named.length > 0)
   t.strictSame(missing, [])

@@ -1,7 +1,7 @@
 import type { Mutant } from './mutant.ts'
 
-const DETECTOR = 'failover/detector'
-const HOLDER = 'failover/address-holder'
+const DETECTOR = 'failover/node-failure-detector'
+const HOLDER = 'failover/floating-ip-holder'
 
 function mutant(name: string, file: string, find: string, instead: string): Mutant {
   const world = { type: 'failover' } as const

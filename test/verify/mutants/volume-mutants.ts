@@ -139,7 +139,7 @@ export const VOLUMES: readonly Mutant[] = [
   ),
   mutant(
     'needs the API to renew the lease of a volume',
-    'node/runner',
+    'node/volume-state-machine-runner',
     ".call({ verb: 'renew' }, timeoutMs)",
     ".call({ verb: 'renew' }, timeoutMs).then((term) => this.#parts.read().then(() => term))",
   ),
