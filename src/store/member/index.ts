@@ -34,13 +34,7 @@
  * through `MemberDeps`. The exceptions are disk/level, disk/member-lock.ts, the debug socket, and
  * the seed of a hash table in disk/state.ts, which changes no outcome.
  */
-// Programs import these from this released path.
-export { createFile, makeFolder, replaceFile, syncFolder } from '../../os/index.ts'
-export { realClock, realRandom, sha1 } from '../../os/index.ts'
 export * from './api.ts'
-// The names under which releases exported them.
-export type { MemberMetrics as MemberFigures, PeerMetrics as PeerFigures } from './api.ts'
-export type { OperationMetrics as OperationFigures } from './api.ts'
 export {
   DataDirError,
   identityOf,
@@ -77,8 +71,6 @@ export {
   type PrefixQuota,
   type MemberDeps,
 } from './options.ts'
-// The name under which 0.3.0 exported it.
-export type { MemberDeps as World } from './options.ts'
 export { parseRoutes, routed } from './debug/routed-network.ts'
 export { restoreMember, type RestoredCluster } from './lifecycle/restore-member.ts'
 export {
@@ -93,8 +85,6 @@ export { readCurrent } from './disk/state.ts'
 export { openJournalStore, openValueStore } from './disk/values/open-values.ts'
 export { VALUE_LIMITS } from './disk/values/value-folder.ts'
 export type { ValueExtent, ValueFolder, ValueLimits } from './disk/values/value-folder.ts'
-// The name under which releases exported it.
-export type { ValueExtent as Place } from './disk/values/value-folder.ts'
 export { openStateStore } from './disk/checksummed-store.ts'
 export { listSetAside, SET_ASIDE, within } from './disk/set-aside.ts'
 export { readSurvivor, recoverAlone, takeBackSetAside } from './lifecycle/survivor.ts'

@@ -19,7 +19,7 @@ const ABOVE: DiskKeyRange = { gte: Uint8Array.of(RECORD_PREFIX + 1) }
 
 /**
  * Opens a state store in the key layout of formats 4 to 6, which stores nothing after the history.
- * LevelDB then merges fewer tables. `visit` sees all records, and those of the history in key order.
+ * LevelDB then merges fewer tables. `visit` sees all records, those of the history in key order.
  */
 export async function openHistoryLast(
   disk: MemberDataDisk,

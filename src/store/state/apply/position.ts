@@ -11,8 +11,8 @@ export const APPLY_PREFIX = 0x61
 export const POSITION_KEY = apply('position')
 
 /**
- * The key of Raft's configuration, the history checksum and the {@link AppliedMoment}. A member of the
- * last release rejects a state with an unknown key, but not an unknown field of this record.
+ * The key of Raft's configuration, the history checksum and the {@link AppliedMoment}. A member of
+ * the last release rejects a state with an unknown key, but not an unknown field of this record.
  */
 export const CONF_KEY = apply('conf')
 
