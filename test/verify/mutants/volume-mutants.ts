@@ -4,7 +4,7 @@ const VOLUMES_DIR = 'kube/addons/local-volumes'
 
 function mutant(name: string, file: string, find: string, instead: string): Mutant {
   const patch = {
-    file: /^(run|admin|kube)\//.test(file) ? file : `${VOLUMES_DIR}/${file}`,
+    file: /^(machines|kube)\//.test(file) ? file : `${VOLUMES_DIR}/${file}`,
     find,
     instead,
   }
