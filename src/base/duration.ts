@@ -1,22 +1,35 @@
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
+const UNIT_NANOS = new Map([
+  ['ns', 1n],
+  ['us', 1000n],
+  ['µs', 1000n],
+  ['μs', 1000n],
+  ['ms', 1_000_000n],
+  ['s', 1_000_000_000n],
+  ['m', 60_000_000_000n],
+  ['h', 3_600_000_000_000n],
+])
+
+/** Go's text of a duration (`300ms`, `-1h30.5s`) in nanoseconds. Undefined if Go refuses it. */
+export function parseNanoseconds(text: string): bigint | undefined {
+  const body = text.replace(/^[+-]/, '')
+  if (body === '0') return 0n
+  const part = /(?=\.?\d)(\d*)(?:\.(\d*))?([^\d.]+)/y
+  let nanos = 0n
+  do {
+    const [, whole = '', fraction = '', name = ''] = part.exec(body) ?? []
+    const unit = UNIT_NANOS.get(name)
+    if (unit === undefined || Number(whole) > 2 ** 63) return undefined
+    const digits = fraction.slice(0, 18)
+    nanos += BigInt(whole) * unit + (BigInt(digits) * unit) / 10n ** BigInt(digits.length)
+  } while (part.lastIndex < body.length)
+  if (text.startsWith('-')) nanos = -nanos
+  return BigInt.asIntN(64, nanos) === nanos ? nanos : undefined
 }
 
-/** Go's text of a duration (`300ms`, `1h30m`) in milliseconds; undefined when it is none. */
+/** The same in milliseconds, for a length of time. Undefined for a negative one too. */
 export function parseDuration(text: string): number | undefined {
-  if (text === '0') return 0
-  if (!/^([\d.]+(ns|us|µs|ms|s|m|h))+$/.test(text)) return undefined
-  let total = 0
-  for (const [, amount = '', unit = ''] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)) {
-    total += Number(amount) * (UNIT_MS[unit] ?? NaN)
-  }
-  return Number.isFinite(total) ? total : undefined
+  const nanos = parseNanoseconds(text)
+  return nanos === undefined || nanos < 0n ? undefined : Number(nanos) / 1e6
 }
 
 /** Milliseconds as Go prints a duration: `1.5ms`, `2m0.25s`. */

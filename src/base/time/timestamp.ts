@@ -1,7 +1,8 @@
 import { unlessThrown } from '../error.ts'
 
-/** The one spelling that Go reads, which has no leap second. */
-const TEXT = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d)(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/
+/** The spellings that Go reads, which have no leap second. */
+const TEXT =
+  /^(\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d)(?:[.,](\d+))?(?:Z|([+-])([01]\d|2[0-4]):([0-5]\d|60))$/
 
 /** A Unix time in seconds and nanoseconds. */
 export interface UnixTimestamp {
@@ -9,14 +10,20 @@ export interface UnixTimestamp {
   readonly nanos: number
 }
 
+/** A time, and the offset from UTC with which it was written. */
+export interface ParsedTime extends UnixTimestamp {
+  readonly offsetMinutes: number
+}
+
 /** Parses an RFC 3339 timestamp with any offset. Undefined if invalid. */
-export function parseTime(text: string): UnixTimestamp | undefined {
-  const [, whole, fraction = '', zone] = TEXT.exec(text) ?? []
-  if (whole === undefined) return undefined
-  const instant = unlessThrown(() => Temporal.Instant.from(`${whole}${zone}`))
-  if (instant === undefined) return undefined
+export function parseTime(text: string): ParsedTime | undefined {
+  const [, local, fraction = '', sign, hours = 0, minutes = 0] = TEXT.exec(text) ?? []
+  const instant = local && unlessThrown(() => Temporal.Instant.from(`${local}Z`))
+  if (!instant) return undefined
+  const offsetMinutes = (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes))
   return {
-    seconds: instant.epochMilliseconds / 1000,
+    seconds: instant.epochMilliseconds / 1000 - offsetMinutes * 60,
     nanos: Number(fraction.padEnd(9, '0').slice(0, 9)),
+    offsetMinutes,
   }
 }

@@ -1,11 +1,11 @@
 import { isIP, isIPv6 } from 'node:net'
-import { parseDuration } from '../cel/library/time-text.ts'
+import { parseCelDuration } from '../cel/library/time-text.ts'
 import { urlProblem } from '../cel/library/urls.ts'
 import { CelDuration } from '../cel/run/values.ts'
+import { parseTime } from '../../../base/index.ts'
 
 type StringFormatCheck = (text: string) => boolean
 
-const DATE = /^\d{4}-\d\d-\d\d$/
 const TIME = /^T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i
 const LETTER = '[\\d\\p{S}\\p{L}]'
 const HOSTNAME = new RegExp(
@@ -74,7 +74,7 @@ export function isBase64(text: string): boolean {
 /** Whether a string is an RFC 3339 date. */
 export function isDate(text: string): boolean {
   // `Date` rolls February 30 over into March.
-  return DATE.test(text) && new Date(text).getUTCDate() === Number(text.slice(-2))
+  return parseTime(`${text}T00:00:00Z`) !== undefined
 }
 
 /** Whether a string is an RFC 3339 date and time. */
@@ -128,7 +128,7 @@ const UNITS: readonly (readonly [names: RegExp, nanos: bigint])[] = [
 
 /** Reads the format `duration`: Go's syntax, or else amounts such as `3 days` anywhere in it. */
 export function parseLooseDuration(text: string): CelDuration | undefined {
-  const exact = parseDuration(text)
+  const exact = parseCelDuration(text)
   if (exact !== undefined) return exact
   let total: bigint | undefined
   for (const [, count = '', word = ''] of text.matchAll(/(?<!\d)(\d+)\s*([a-zµ]+)/gi)) {

@@ -1,5 +1,5 @@
 import { Cron } from 'croner'
-import { parseDuration } from '../../../base/index.ts'
+import { parseNanoseconds } from '../../../base/index.ts'
 import { offsetChangeIn, type TimeZoneOffset } from './time-zone.ts'
 
 /** The first run after a time, both in Unix milliseconds. Infinity if there is none. */
@@ -48,9 +48,9 @@ export function lastRunIn(next: CronSchedule, after: number, now: number): numbe
 
 /** Kubernetes cuts the period to whole seconds, and at least one. */
 function every(duration: string, start: number): CronSchedule {
-  const length = parseDuration(duration.replace(/^[-+]/, '').replaceAll('μ', 'µ'))
-  if (length === undefined) throw new Error(`failed to parse duration @every ${duration}`)
-  const period = duration.startsWith('-') ? 1000 : Math.max(1, Math.floor(length / 1000)) * 1000
+  const nanos = parseNanoseconds(duration)
+  if (nanos === undefined) throw new Error(`failed to parse duration @every ${duration}`)
+  const period = Math.max(1, Number(nanos / 1_000_000_000n)) * 1000
   return (after) => start + Math.max(1, Math.floor((after - start) / period) + 1) * period
 }
 

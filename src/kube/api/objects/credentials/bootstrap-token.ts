@@ -1,4 +1,5 @@
 import type { Secret } from '../../generated/core.ts'
+import { parseTime } from '../../../../base/time/timestamp.ts'
 
 const NODE_GROUP_PREFIX = 'system:bootstrappers:keelson:node:'
 
@@ -54,7 +55,8 @@ export function nodeOfToken(groups: readonly string[] = []): string | undefined 
 export function tokenExpiry(stored: Secret): number {
   const text = fieldOf(stored, 'expiration')
   if (text === '') return Infinity
-  return /^\d{4}-\d\d-\d\dT.+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) || 0 : 0
+  const { seconds = 0, nanos = 0 } = parseTime(text) ?? {}
+  return seconds * 1000 + Math.floor(nanos / 1e6)
 }
 
 /** The token in a Secret. Undefined if it is malformed, expired or being deleted. */

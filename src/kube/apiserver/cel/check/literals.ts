@@ -1,7 +1,7 @@
 import { CelError, type CelCompileIssue } from '../errors.ts'
 import { formatProblem } from '../library/string-format.ts'
 import { isValidPattern } from '../library/regex.ts'
-import { parseDuration, parseTimestamp } from '../library/time-text.ts'
+import { parseCelDuration, parseTimestamp } from '../library/time-text.ts'
 import type { CelCallNode, CelListItem, CelNode } from '../syntax/tree.ts'
 import type { CelCheckedExpression } from './checker.ts'
 import { DYN, isSameType, paramOf, typeText, type CelType } from './types.ts'
@@ -67,7 +67,7 @@ function argumentIssues(
     return message === undefined ? [] : [{ at, message }]
   }
   const isInvalid =
-    (name === 'duration' && fails(() => parseDuration(text))) ||
+    (name === 'duration' && fails(() => parseCelDuration(text))) ||
     (name === 'timestamp' && fails(() => parseTimestamp(text))) ||
     (['matches', 'find', 'findAll'].includes(name) && isMember && !isValidPattern(text))
   return isInvalid ? [{ at: given.at, message: `invalid ${name} argument` }] : []

@@ -11,7 +11,7 @@ import {
   HOUR,
   MILLISECOND,
   MINUTE,
-  parseDuration,
+  parseCelDuration,
   parseTimestamp,
   SECOND,
   timestampText,
@@ -26,7 +26,8 @@ const NEW_ZONE_COST = 1000
 export function times(): CelLibrary {
   return {
     'duration(duration): duration': (value: CelDuration) => value,
-    'duration(string): duration': (text: string) => parseDuration(text) ?? unconvertible(DURATION),
+    'duration(string): duration': (text: string) =>
+      parseCelDuration(text) ?? unconvertible(DURATION),
     'timestamp(timestamp): timestamp': (value: CelTimestamp) => value,
     'timestamp(string): timestamp': (text: string) =>
       parseTimestamp(text) ?? unconvertible(TIMESTAMP),
