@@ -1,3 +1,4 @@
+// `zlib.crc32c` is not in the Node 26.10 of the release's packages.
 import { createFold, FOLD_BYTES_MAX, type CrcFoldFunction } from './crc-fold.ts'
 
 /** The Castagnoli polynomial, lowest bit first. */

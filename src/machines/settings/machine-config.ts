@@ -10,6 +10,7 @@ import {
   type SettingDeclaration,
   type SettingsTable,
 } from '../../base/settings/setting.ts'
+import { sourceText } from '../../base/yaml/index.ts'
 
 const BOOL_FORMS = ['', '[bool]']
 /** A repeated flag of these forms may replace the earlier one, so a list becomes one text. */
@@ -61,8 +62,7 @@ export async function updateMachineConfig(
 
 /** Every value is read as text, so that a node may be named `no` or `1.10`. */
 function documentOf(bytes: Buffer): Document {
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8'
-  const text = new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n')
+  const text = sourceText(bytes)
   const document = parseDocument(text, { schema: 'failsafe', merge: true, prettyErrors: false })
   const [error] = document.errors
   if (error !== undefined) {

@@ -8,7 +8,7 @@ export type Sha1 = (bytes: Uint8Array) => Uint8Array
  * peer URLs, sorted and joined, and the cluster's token. All members come to the same ids.
  */
 export function memberIdOf(peerURLs: readonly string[], token: string, sha1: Sha1): bigint {
-  return head(sha1(utf8([...peerURLs.toSorted(), token].join(''))))
+  return head(sha1(new TextEncoder().encode([...peerURLs.toSorted(), token].join(''))))
 }
 
 /** The id of a member added to a running cluster at that Unix time, as etcd derives it. */
@@ -31,13 +31,4 @@ function bytesOf(id: bigint): Uint8Array {
 function head(hash: Uint8Array): bigint {
   assert(hash.length === 20, 'SHA-1 has 20 bytes')
   return new DataView(hash.buffer, hash.byteOffset).getBigUint64(0)
-}
-
-/** `TextEncoder` is not part of ECMAScript, so this gets UTF-8 from URI escapes. */
-function utf8(text: string): Uint8Array {
-  return latin1ToBytes(encodeURIComponent(text).replace(/%(..)/g, unescapeByte))
-}
-
-function unescapeByte(_: string, hex: string): string {
-  return String.fromCharCode(parseInt(hex, 16))
 }
