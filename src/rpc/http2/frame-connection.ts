@@ -361,7 +361,7 @@ export class FrameConnection<S extends Http2Stream> {
   }
 
   #countIdle(allowed = this.#idle.frames): void {
-    if (allowed.take()) return
+    if (allowed.isOpen(performance.now())) return allowed.take(1)
     throw new ConnectionError('enhanceYourCalm', 'too many control or empty frames')
   }
 

@@ -20,7 +20,6 @@ import { ClientKeepalive } from '../../../src/rpc/http2/client/client-keepalive.
 import { MessageQueue } from '../../../src/rpc/http2/message-queue.ts'
 import { MessageReader, type GrpcStreamReadState } from '../../../src/rpc/http2/message-reader.ts'
 import { ReceiveBudget } from '../../../src/rpc/http2/receive-budget.ts'
-import { TokenBucket } from '../../../src/rpc/http2/token-bucket.ts'
 import { freshSeed } from '../../harness/seeds.ts'
 import { becomesTrue } from '../../harness/until.ts'
 import { frame, message, parseFrames, type Frame } from './raw-peer.ts'
@@ -279,20 +278,6 @@ void test('grpc-timeout and percent-encoded status texts are parsed and formatte
     if (!/^[ -~]*$/.test(encoded) || percentDecode(encoded) !== text) t.fail(JSON.stringify(text))
   }
   t.end()
-})
-
-void test('a token bucket allows one burst, runs empty and refills', async (t) => {
-  const bucket = new TokenBucket(10, 20)
-  // What it did not need while nothing happened is no second burst.
-  await new Promise((resolve) => setTimeout(resolve, 600))
-  const idleUntil = performance.now()
-  let taken = 0
-  while (bucket.take()) taken += 1
-  const meanwhile = ((performance.now() - idleUntil) / 1000) * 20
-  t.ok(taken >= 10 && taken <= 11 + meanwhile, `${taken}`)
-  t.equal(bucket.take(), false)
-  let isRefilled = false
-  t.ok(await becomesTrue(() => (isRefilled ||= bucket.take())), 'it fills again')
 })
 
 void test('a connection is pinged once it has been silent for the interval', async (t) => {

@@ -1,6 +1,6 @@
 import { ConnectionError, StreamError } from '../errors.ts'
 import { FrameType } from './frames.ts'
-import { TokenBucket } from '../token-bucket.ts'
+import { TokenBucket } from '../../../base/index.ts'
 
 /** Per-connection rate limits for frames that cost work and carry no data. */
 export interface OverheadFrameRateLimits {
@@ -14,9 +14,9 @@ export interface OverheadFrameRateLimits {
 
 export function idleBuckets(): OverheadFrameRateLimits {
   return {
-    frames: new TokenBucket(2000, 500),
-    settings: new TokenBucket(100, 10),
-    resets: new TokenBucket(20_000, 5000),
+    frames: new TokenBucket(500, 2000),
+    settings: new TokenBucket(10, 100),
+    resets: new TokenBucket(5000, 20_000),
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock, LoadLimit } from '../../../base/index.ts'
+import { TokenBucket, type Clock, type LoadLimit } from '../../../base/index.ts'
 import type { MvccKeySpan } from '../../state/mvcc/index.ts'
 import type { ByteAllowance } from './accounts.ts'
 import { spanOfPrefix } from './prefixes.ts'
@@ -14,39 +14,11 @@ export interface LimiterHost {
   hasLease(id: bigint): boolean
 }
 
-/** Refills at a rate, and holds up to a second's worth. A large request leaves a debt. */
-class RateAllowance implements ByteAllowance {
-  readonly #perSecond: number
-  #left: number
-  #filledAt = -Infinity
-
-  constructor(perSecond: number) {
-    this.#perSecond = this.#left = perSecond
-  }
-
-  isOpen(now: number): boolean {
-    if (this.#perSecond === 0) return false
-    const gained = ((now - this.#filledAt) * this.#perSecond) / 1000
-    this.#left = Math.min(this.#left + gained, this.#perSecond)
-    this.#filledAt = now
-    return this.#left >= 1
-  }
-
-  take(amount: number): void {
-    this.#left -= amount
-  }
-
-  /** Like `take`, but it adds to the debt only until that is one second's worth. */
-  takePart(amount: number): void {
-    this.take(Math.min(amount, Math.max(this.#left + this.#perSecond, 0)))
-  }
-}
-
 /** One limit of the operator's, and what its subject has used on this member. */
 export class EnforcedLimit {
   readonly limit: LoadLimit
-  readonly requests: RateAllowance | undefined
-  readonly bytes: RateAllowance | undefined
+  readonly requests: TokenBucket | undefined
+  readonly bytes: TokenBucket | undefined
   watchers = 0
   /** Grants that are proposed and not yet answered. */
   grants = 0
@@ -60,9 +32,8 @@ export class EnforcedLimit {
     const { requestsPerSecond, bytesPerSecond, prefix } = limit
     this.limit = limit
     this.leases = leases
-    this.requests =
-      requestsPerSecond === undefined ? undefined : new RateAllowance(requestsPerSecond)
-    this.bytes = bytesPerSecond === undefined ? undefined : new RateAllowance(bytesPerSecond)
+    this.requests = requestsPerSecond === undefined ? undefined : new TokenBucket(requestsPerSecond)
+    this.bytes = bytesPerSecond === undefined ? undefined : new TokenBucket(bytesPerSecond)
     this.#host = host
     this.#span = prefix === undefined ? undefined : spanOfPrefix(prefix)
   }
