@@ -11,6 +11,7 @@
  * - health/: what a check has found.
  * - settings/: the types of a table of settings, and the kinds of their values.
  * - net/, pki/, diff/: IP addresses, keys of certificates, and the difference of two values.
+ * - terminal/: tables and colours.
  * - yaml/: the YAML reader, which has its own entry point.
  * - packages/: loads rarely used libraries on first use, and has its own entry point too.
  *

@@ -1,8 +1,8 @@
 import { printable } from '../base/index.ts'
-import { colors, show, write, type OutputFormatFlag } from './printer.ts'
+import { show, write, type OutputFormatFlag, styled } from './printer.ts'
 import { NOT_CHECKED, type HealthFinding, failsCheck, remedyLabel } from '../base/health/finding.ts'
 
-const PAINTS = { ok: colors.green, warning: colors.yellow, failure: colors.red }
+const COLORS = { ok: 'green', warning: 'yellow', failure: 'red' } as const
 const LEVEL_WIDTH = 9
 const CHECK_WIDTH = 14
 
@@ -29,7 +29,7 @@ export function findingLines(findings: readonly HealthFinding[]): string {
 
 function linesOf({ level, code, check, message, remedy }: HealthFinding): string {
   const word = code === NOT_CHECKED ? 'unknown' : level
-  const first = `${PAINTS[level](word.padEnd(LEVEL_WIDTH))}${check.padEnd(CHECK_WIDTH)}${printable(message)}\n`
+  const first = `${styled(COLORS[level], word.padEnd(LEVEL_WIDTH))}${check.padEnd(CHECK_WIDTH)}${printable(message)}\n`
   if (remedy === undefined) return first
   const label = remedyLabel({ code })
   return `${first}${' '.repeat(LEVEL_WIDTH + CHECK_WIDTH)}${label}: ${printable(remedy)}\n`

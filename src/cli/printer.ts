@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { isatty } from 'node:tty'
-import Table from 'cli-table3'
-import pc from 'picocolors'
+import { tableLines } from '../base/terminal/table.ts'
+import { paint, type TextStyle } from '../base/terminal/paint.ts'
 
 /** The values of `--output`. */
 export const OUTPUT_FORMS = ['simple', 'table', 'json'] as const
@@ -23,8 +23,13 @@ export interface CommandResultView {
   readonly ifEmpty?: string
 }
 
-/** Colours, enabled only on a terminal. */
-export const colors = pc.createColors(isatty(1) && pc.isColorSupported)
+/** Scripts read a pipe, so it gets no colours whatever the variables say. */
+export const HAS_COLORS: boolean = isatty(1) && process.stdout.hasColors()
+
+/** The text in this colour or style, if stdout shows them. */
+export function styled(style: TextStyle, text: string): string {
+  return paint(HAS_COLORS, style, text)
+}
 
 /** Writes a result to stdout in the given format. */
 export async function show(view: CommandResultView, form: CliOutputFormat): Promise<void> {
@@ -37,7 +42,7 @@ export async function show(view: CommandResultView, form: CliOutputFormat): Prom
     case 'simple':
       // Scripts parse these rows, so only a terminal is told what the columns are.
       if (isatty(1) && view.head.length > 1 && view.rows.length > 0)
-        console.error(colors.bold(view.head.join(', ').toUpperCase()))
+        console.error(styled('bold', view.head.join(', ').toUpperCase()))
       return write(view.rows.map((row) => `${row.join(', ')}\n`).join(''))
   }
 }
@@ -48,10 +53,6 @@ export async function write(chunk: string | Uint8Array): Promise<void> {
 }
 
 function table({ head, rows }: CommandResultView): string {
-  // The library's own colours are disabled, because they ignore whether stdout is a terminal.
-  const made = new Table({ head: head.map((name) => colors.bold(name)), style: PLAIN })
-  made.push(...rows.map((row) => [...row]))
-  return made.toString()
+  const names = head.map((name) => styled('bold', name))
+  return tableLines([names, ...rows], { rules: 'rows' }).join('\n')
 }
-
-const PLAIN = { head: [], border: [] }

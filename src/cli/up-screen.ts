@@ -1,33 +1,14 @@
 import { relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import Table from 'cli-table3'
-import pc from 'picocolors'
 import { printable } from '../base/index.ts'
 import type { UpMemberView } from '../local/up/up-member-status-poller.ts'
 import type { UpKubernetesView, UpDisplay } from '../local/up/display.ts'
 import type { SmokeReport } from '../local/up/smoke-test.ts'
+import { tableLines } from '../base/terminal/table.ts'
+import { styled } from './printer.ts'
 
 /** The width of a terminal that reports none. */
 const COLUMNS = 80
-
-/** No borders, so that the screen fits 80 columns and 24 lines. */
-const NO_RULES = {
-  top: '',
-  'top-mid': '',
-  'top-left': '',
-  'top-right': '',
-  bottom: '',
-  'bottom-mid': '',
-  'bottom-left': '',
-  'bottom-right': '',
-  left: '',
-  'left-mid': '',
-  mid: '',
-  'mid-mid': '',
-  right: '',
-  'right-mid': '',
-  middle: '  ',
-}
 
 /**
  * Shows the cluster's status. A terminal is redrawn in place; other outputs get one line for each
@@ -145,16 +126,12 @@ export function clusterPicture(
   report: SmokeReport,
   dir: string,
 ): string {
-  const table = new Table({
-    head: ['member', 'role', 'term', 'revision', 'index', 'clients', 'health and metrics'],
-    chars: NO_RULES,
-    style: { head: ['bold'], 'padding-left': 0, 'padding-right': 0 },
-  })
-  for (const view of views) {
+  const head = ['member', 'role', 'term', 'revision', 'index', 'clients', 'health and metrics']
+  const rows = views.map((view) => {
     const up = view.state === 'serves'
-    const role = up ? (view.leads ? pc.green('leader') : 'follower') : pc.red(view.state)
+    const role = up ? (view.leads ? styled('green', 'leader') : 'follower') : styled('red', view.state)
     const number = (value: number): string => (up ? String(value) : '-')
-    table.push([
+    return [
       view.name,
       role,
       number(view.term),
@@ -162,12 +139,12 @@ export function clusterPicture(
       number(view.index),
       shortUrl(view.client),
       shortUrl(view.metrics),
-    ])
-  }
+    ]
+  })
   const endpoints = views.map(({ client }) => shortUrl(client)).join(',')
   return [
-    table.toString(),
-    ...report.lines.map((line) => `${pc.green('done')}  ${printable(line)}`),
+    ...tableLines([head.map((name) => styled('bold', name)), ...rows]),
+    ...report.lines.map((line) => `${styled('green', 'done')}  ${printable(line)}`),
     `try   E=${endpoints}`,
     `      etcdctl --endpoints $E get --prefix ''`,
     `data  ${printable(dir)}, with the logs; Ctrl-C stops the cluster`,
@@ -193,7 +170,7 @@ function registryText({ registry }: UpKubernetesView): string {
 function nodesText({ plan: { names, runtime }, nodes }: UpKubernetesView): string {
   const states = nodes
     .views()
-    .map(({ name, state }) => `${name} ${(state === 'ready' ? pc.green : pc.red)(state)}`)
+    .map(({ name, state }) => `${name} ${styled(state === 'ready' ? 'green' : 'red', state)}`)
   if (states.length > 0) return `${states.join(', ')}; containerd runs the pods`
   if (names.length === 0) return 'none; pods stay pending'
   const which = names.length === 1 ? names[0] : `${names[0]} to ${names.at(-1)}`

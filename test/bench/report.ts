@@ -1,5 +1,4 @@
 import { cpus } from 'node:os'
-import Table from 'cli-table3'
 import { title } from './case.ts'
 import type { BenchResult, Comparison } from './compare.ts'
 import type { Contender } from '../harness/store/contender.ts'
@@ -7,6 +6,7 @@ import { METRICS, type Figures, type MetricName } from './figures.ts'
 import { CLIENTS_PER_CONNECTION } from './go/tool.ts'
 import { judge, type Judged } from './judge.ts'
 import { KEYS } from './load/loads.ts'
+import { tableLines } from '../../src/base/terminal/table.ts'
 
 const LOAD_COLUMNS = ['rate', 'cpu', 'p50', 'p99', 'p999', 'rss', 'written', 'ownCpu'] as const
 /** Metrics shown in the second table even without a target. */
@@ -90,7 +90,7 @@ function tableOfLoads(
   const loads = comparisons.filter(({ figures }) => figures.some((one) => one?.rate !== undefined))
   if (loads.length === 0) return []
   const columns = LOAD_COLUMNS.map((name) => METRICS[name].title)
-  const table = new Table({ head: ['load', 'server', ...columns, 'CPU ratio'], style: PLAIN })
+  const table: string[][] = [['load', 'server', ...columns, 'CPU ratio']]
   for (const { figures, on } of loads) {
     const [ours, theirs] = figures
     for (const [at, one] of figures.entries()) {
@@ -99,7 +99,7 @@ function tableOfLoads(
       table.push([at === 0 ? title(on) : '', contenders[at]?.name ?? '', ...values, ratio])
     }
   }
-  return [table.toString()]
+  return [tableLines(table, { rules: 'head' }).join('\n')]
 }
 
 function tableOfMarks(
@@ -109,7 +109,7 @@ function tableOfMarks(
   if (judged.length === 0) return []
   const names = contenders.map(({ name }) => name)
   const head = ['case', 'figure', ...names, 'ratio', 'must', 'aim', 'reached']
-  const table = new Table({ head, style: PLAIN })
+  const table: string[][] = [head]
   for (const { case: name, mark, metric, ours, ratio, theirs } of judged) {
     const values = [ours, theirs].slice(0, names.length).map((value) => show(metric, value))
     // A ratio target does not apply without a second server.
@@ -118,7 +118,7 @@ function tableOfMarks(
     const far = isAlone ? 'not compared' : (mark?.reached ?? '')
     table.push([name, METRICS[metric].title, ...values, showRatio(ratio), ...marks, far])
   }
-  return [table.toString()]
+  return [tableLines(table, { rules: 'head' }).join('\n')]
 }
 
 /** The style of a table without colours. */

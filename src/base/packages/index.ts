@@ -1,12 +1,14 @@
 import { createRequire } from 'node:module'
 import type * as Ajv from 'ajv'
 import type * as Re2 from 're2js'
+import type * as StringWidth from 'string-width'
 import type * as Ws from 'ws'
 
-/** The libraries that many servers never need. */
+/** The libraries that many processes never need. */
 interface OnDemandPackages {
   readonly ajv: typeof Ajv
   readonly re2js: typeof Re2
+  readonly 'string-width': typeof StringWidth
   readonly ws: typeof Ws
 }
 

@@ -2,7 +2,7 @@ import { printable, showId } from '../../base/index.ts'
 import type { UpMemberWithStatus } from '../../local/up/control/cluster-status.ts'
 import type { UpNodeView } from '../../machines/layout/node-names.ts'
 import { roleText } from '../../store/ctl/index.ts'
-import { colors, type CommandResultView } from '../printer.ts'
+import { type CommandResultView, styled, HAS_COLORS } from '../printer.ts'
 
 /** The output of `keelson cluster status`. */
 export function statusView(
@@ -13,7 +13,7 @@ export function statusView(
     return [
       name,
       '-',
-      state === 'ready' ? state : colors.red(state),
+      state === 'ready' ? state : styled('red', state),
       'node',
       '-',
       '-',
@@ -29,8 +29,8 @@ export function statusView(
       .map(({ member, status }) => [
         member.name,
         member.state === 'stopped' ? '-' : String(member.pid),
-        member.state === 'running' ? member.state : colors.red(member.state),
-        status === undefined ? '-' : roleText(status, colors.isColorSupported),
+        member.state === 'running' ? member.state : styled('red', member.state),
+        status === undefined ? '-' : roleText(status, HAS_COLORS),
         ...[status?.raftTerm, status?.raftIndex, status?.revision].map((value) =>
           String(value ?? '-'),
         ),

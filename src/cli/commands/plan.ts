@@ -8,7 +8,7 @@ import type { PlanReportSection } from '../../kube/insight/plan/index.ts'
 import { HAZARDS, refText } from '../../kube/insight/plan/model/index.ts'
 import type { ParsedManifest } from '../../kube/client/manifests/parse.ts'
 import { connect, withCluster, type ClusterTargetFlags } from '../flags/cluster.ts'
-import { colors, write, type OutputFormatFlag } from '../printer.ts'
+import { write, type OutputFormatFlag, styled } from '../printer.ts'
 
 interface PlanCommandFlags extends ClusterTargetFlags, OutputFormatFlag {
   readonly filename?: readonly string[]
@@ -55,9 +55,9 @@ export function planCommand(): Command {
 
 /** A plan's sections as text for a terminal. */
 export function sectionsText(sections: readonly PlanReportSection[]): string {
-  const paints = { plain: String, warning: colors.yellow, danger: colors.red }
+  const styles = { plain: [], warning: ['yellow'], danger: ['red'] } as const
   const parts = sections.map(({ title, tone, lines }) =>
-    [colors.bold(paints[tone](title)), ...lines].join('\n  '),
+    [styled(['bold', ...styles[tone]], title), ...lines].join('\n  '),
   )
   return `${parts.join('\n')}\n`
 }

@@ -34,7 +34,6 @@ export function processIo(): CtlIo {
   return {
     env: process.env,
     stdin: process.stdin,
-    // picocolors alone would turn colours on for a pipe wherever `CI` is set.
     colors: isatty(1) && process.env['NO_COLOR'] === undefined,
     stdoutIsTerminal: isatty(1),
     stderrIsTerminal: isatty(2),

@@ -1,4 +1,4 @@
-import Table from 'cli-table3'
+import { tableLines } from '../../../src/base/terminal/table.ts'
 
 /** A table of results. The first column labels the rows. */
 export interface Measurement {
@@ -11,9 +11,9 @@ export interface Measurement {
 
 /** Formats a measurement as a table. */
 export function showTable({ name, columns, rows }: Measurement): string {
-  const table = new Table({ head: [...columns], style: { head: [], border: [] } })
+  const table: string[][] = [[...columns]]
   table.push(...rows.map((row) => [...row]))
-  return `${name}\n${table.toString()}`
+  return `${name}\n${tableLines(table, { rules: 'rows' }).join('\n')}`
 }
 
 /** Formats a measurement as JSON, with one object per row. */

@@ -1,8 +1,8 @@
-import Table from 'cli-table3'
 import type { Contender } from '../../harness/store/contender.ts'
 import { METRICS } from '../figures.ts'
 import { heading, machine, PLAIN, show } from '../report.ts'
 import { isPeer, labelOf, type Paired, type PairedResult } from './rounds.ts'
+import { tableLines } from '../../../src/base/terminal/table.ts'
 
 const METHOD =
   "A ratio is this checkout's figure divided by the other side's: the rounds' geometric mean."
@@ -10,7 +10,7 @@ const METHOD =
 /** Formats the result as one table. */
 export function showPaired(sides: readonly Contender[], result: PairedResult): string {
   const head = ['case', 'figure', 'against', 'ours', 'theirs', 'rounds', 'ratio', '95 % interval']
-  const table = new Table({ head: [...head, 'ours is', 'target'], style: PLAIN })
+  const table: string[][] = [[...head, 'ours is', 'target']]
   for (const [at, pair] of result.pairs.entries()) {
     table.push([
       pair.case === result.pairs[at - 1]?.case ? '' : pair.case,
@@ -27,7 +27,7 @@ export function showPaired(sides: readonly Contender[], result: PairedResult): s
   }
   return [
     heading(sides),
-    ...(result.pairs.length > 0 ? [METHOD, table.toString()] : []),
+    ...(result.pairs.length > 0 ? [METHOD, tableLines(table, { rules: 'head' }).join('\n')] : []),
     ...result.skipped.map((text) => `skipped: ${text}`),
     ...result.failed.map((text) => `FAILED: ${text}`),
   ].join('\n')

@@ -1,5 +1,5 @@
-import Table from 'cli-table3'
 import { combined, type ByProcess, type ScaleResult, type Stage } from './figures.ts'
+import { tableLines } from '../../../src/base/terminal/table.ts'
 
 const METHOD = `One member and its control plane. Each node is an agent on the simulated runtime, with its own
 certificate, HTTP/2 connection, Lease and watches of its pods and its Node; it runs no service proxy
@@ -15,7 +15,6 @@ are created at once. The first third of the small cluster's pods is a warm-up, a
 - Idle: ten seconds after the step. Memory is resident memory at their end.
 - Growth: what the large cluster uses more, by the nodes or the pods that it has more.`
 
-const PLAIN = { head: [], border: [], compact: true }
 const PROCESSES = [
   ['controlPlane', 'control plane'],
   ['member', 'member'],
@@ -117,9 +116,9 @@ export function showScale({ small, large, growth, marks }: ScaleReport): string 
 }
 
 function table(head: string[], ...rows: string[][]): string {
-  const drawn = new Table({ head, style: PLAIN })
+  const drawn: string[][] = [head]
   drawn.push(...rows)
-  return drawn.toString()
+  return tableLines(drawn, { rules: 'head' }).join('\n')
 }
 
 function shown(value: number): string {

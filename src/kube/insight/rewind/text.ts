@@ -5,6 +5,7 @@ import { timeText } from '../../api/times.ts'
 import type { ObjectHistoryEntry } from './history.ts'
 import type { RewindObjectChange, RewindReport } from './report.ts'
 import { fieldLines } from './field-lines.ts'
+import { tableLines } from '../../../base/terminal/table.ts'
 
 const SIGNS = { create: '+', update: '~', delete: '-' }
 const TYPES = { created: 'created', deleted: 'deleted', oldest: 'the oldest version that is kept' }
@@ -26,11 +27,7 @@ export function historyLines(writes: readonly ObjectHistoryEntry[]): readonly st
     },
   )
   const titles = ['REVISION', 'TIME', 'MANAGER', ...(writes[0]?.object ? ['OBJECT'] : [])]
-  const table = [[...titles, 'CHANGE'], ...rows]
-  const widthOf = (column: number): number =>
-    table.reduce((widest, row) => Math.max(widest, row[column]?.length ?? 0), 0)
-  const widths = titles.map((_, column) => widthOf(column))
-  return table.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join('  '))
+  return tableLines([[...titles, 'CHANGE'], ...rows])
 }
 
 /** The diff of a rewind, and what it does not put back. */

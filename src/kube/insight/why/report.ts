@@ -9,6 +9,7 @@ import { REFERENCES_CHECK, someOf, WARNINGS_CHECK, type TracedFinding } from './
 import type { WhyFixKind } from './fixes/kinds.ts'
 import { ifPrintable, withoutPasswords } from './passwords.ts'
 import type { HealthFinding } from '../../../base/health/finding.ts'
+import { tableLines } from '../../../base/terminal/table.ts'
 
 /** The answer of `keelson why`, as plain JSON. Its texts are not yet safe for a terminal. */
 export interface WhyReport {
@@ -190,11 +191,9 @@ function surveyLines(all: readonly WhyScanFinding[]): readonly string[] {
     const more = others.length > 0 ? ` (+${others.length} more)` : ''
     return [level, first?.namespace ?? '', name + more, message]
   })
-  const widths = [0, 1, 2].map((at) =>
-    rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0),
-  )
+  const lines = tableLines(rows)
   return all.flatMap((finding, index) => [
-    (rows[index] ?? []).map((cell, at) => cell.padEnd(widths[at] ?? 0)).join('  '),
+    lines[index] ?? '',
     ...(finding.level === 'ok' ? [] : proposalLines(finding)).map((line) => `  ${line}`),
   ])
 }

@@ -1,4 +1,3 @@
-import { createColors } from 'picocolors'
 import { bytesText, errorText, metricValue, printable } from '../../../base/index.ts'
 import type { MemberStatus, RequestOptions } from '../../../client/index.ts'
 import { hasClientPort } from '../../health/members.ts'
@@ -20,6 +19,7 @@ import { shellWord } from '../past/shell-word.ts'
 import type { CommandContext } from '../command-context.ts'
 import type { HealthFinding } from '../../../base/health/finding.ts'
 import { failsCheck, remedyLabel } from '../../../base/health/finding.ts'
+import { paint } from '../../../base/terminal/paint.ts'
 
 /** An endpoint's status, or the error that prevented reading it. */
 export interface EndpointStatusReport {
@@ -182,7 +182,7 @@ export function reportJson({ endpoint, status, error }: EndpointStatusReport): G
 
 function reportRow({ endpoint, status }: EndpointStatusReport, colors: boolean): CtlOutputLine[] {
   if (status === undefined) {
-    return [endpoint, '', '', '', raw(createColors(colors).red('no reply')), '', '', '', '', '']
+    return [endpoint, '', '', '', raw(paint(colors, 'red', 'no reply')), '', '', '', '', '']
   }
   return [
     endpoint,
@@ -197,8 +197,7 @@ function reportRow({ endpoint, status }: EndpointStatusReport, colors: boolean):
 
 /** A member's Raft role as shown in tables. */
 export function roleText({ isLeader, isLearner, leader }: MemberStatus, colors: boolean): string {
-  const paint = createColors(colors)
-  if (isLeader) return paint.green('leader')
-  if (leader === 0n) return paint.red('no leader')
+  if (isLeader) return paint(colors, 'green', 'leader')
+  if (leader === 0n) return paint(colors, 'red', 'no leader')
   return isLearner ? 'learner' : 'follower'
 }

@@ -1,5 +1,4 @@
 // The screen and the JSON of `top --clients` and `top --prefixes`. Pure.
-import { createColors } from 'picocolors'
 import { bytesText, bytesToText, printable, showId, textToBytes } from '../../../base/index.ts'
 import type {
   ClientLoad,
@@ -13,6 +12,7 @@ import type { GoJsonObject } from '../output/go-json.ts'
 import { chart, rate } from '../output/top-screen.ts'
 import { keyText } from '../past/key-text.ts'
 import { memberName } from './report.ts'
+import { paint } from '../../../base/terminal/paint.ts'
 
 /** Which tables to show. */
 export interface LoadTables {
@@ -166,7 +166,7 @@ function tableLines(
   }
   const heads = columns.map(({ head }) => head)
   return [
-    ...linesOf('SHARE', title, heads).map((line) => createColors(colors).bold(line)),
+    ...linesOf('SHARE', title, heads).map((line) => paint(colors, 'bold', line)),
     ...rows.flatMap(({ name, counts, details = [] }, at) => {
       const cells = columns.map((column) => column.cells[at] || '-')
       return [...linesOf(shareText(counts, load), name, cells), ...details]

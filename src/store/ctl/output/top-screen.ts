@@ -1,7 +1,8 @@
-import { createColors } from 'picocolors'
 import { bytesText, metricBuckets, metricValue, printable, quantile } from '../../../base/index.ts'
 import type { MemberStatus } from '../../../client/index.ts'
 import { roleText } from '../commands/status.ts'
+import { paint } from '../../../base/terminal/paint.ts'
+import { padded } from '../../../base/terminal/table.ts'
 
 /** One member's status and metrics at one moment. */
 export interface CtlTopMemberSample {
@@ -32,7 +33,6 @@ export function topScreen(
   writes: readonly number[],
   colors: boolean,
 ): string[] {
-  const paint = createColors(colors)
   const newest = now.members.reduce<MemberStatus | undefined>((best, { status }) => {
     return status === undefined || (best?.revision ?? -1) >= status.revision ? best : status
   }, undefined)
@@ -50,7 +50,7 @@ export function topScreen(
     ),
     fit(`writes ${chart(writes)} ${rate(writes.at(-1))}/s`),
     fit(errors.size === 0 ? '' : `alarms: ${printable([...errors].join(', '))}`),
-    paint.bold(row(HEAD.map((name) => name.toUpperCase()))),
+    paint(colors, 'bold', row(HEAD.map((name) => name.toUpperCase()))),
     ...lines,
   ]
 }
@@ -79,7 +79,7 @@ function memberCells(
   revision: number,
   colors: boolean,
 ): string[] {
-  if (status === undefined) return [printable(name), createColors(colors).red('no reply')]
+  if (status === undefined) return [printable(name), paint(colors, 'red', 'no reply')]
   const rateOf = (metric: string): string => {
     const [from, to] = [before?.metrics ?? '', metrics].map((text) => metricValue(text, metric))
     return from === undefined || to === undefined ? '-' : rate(Math.max(to - from, 0) / seconds)
@@ -122,13 +122,7 @@ export function chart(values: readonly number[]): string {
 
 /** Aligns the first two columns left and the numbers right. */
 function row(cells: readonly string[]): string {
-  const shown = cells.map((cell, at) => {
-    const width = WIDTHS[at] ?? 0
-    // oxlint-disable-next-line no-control-regex -- colour codes have no width
-    const room = ' '.repeat(Math.max(width - cell.replaceAll(/\u001b\[\d+m/g, '').length, 0))
-    return at < 2 ? `${cell}${room}` : `${room}${cell}`
-  })
-  return shown.join('')
+  return cells.map((cell, at) => padded(cell, WIDTHS[at] ?? 0, at < 2 ? 'left' : 'right')).join('')
 }
 
 function fit(line: string): string {

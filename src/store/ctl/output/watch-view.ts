@@ -1,16 +1,15 @@
-import { createColors } from 'picocolors'
 import { codec, EventType, type Event, type WatchResponse } from '../../../proto/index.ts'
 import { goObject } from './go-json.ts'
 import { keyValueFields, keyValueLines } from './key-value.ts'
 import { raw, type CtlOutputLine } from './line.ts'
 import { enumName, headerFields, type CtlResponseView } from './view.ts'
+import { paint } from '../../../base/terminal/paint.ts'
 
 /** The view of a watch response. `colors` highlights PUT and DELETE. */
 export function watchView(response: WatchResponse, hex: boolean, colors: boolean): CtlResponseView {
   const { header, events, compactRevision, canceled, created, cancelReason } = response
-  const paint = createColors(colors)
   const typeLine = ({ type }: Event): CtlOutputLine =>
-    raw(type === EventType.DELETE ? paint.red('DELETE') : paint.green('PUT'))
+    raw(type === EventType.DELETE ? paint(colors, 'red', 'DELETE') : paint(colors, 'green', 'PUT'))
   return {
     simple: () => events.flatMap((event) => [typeLine(event), ...eventLines(event, hex)]),
     fields: () => [

@@ -1,0 +1,8 @@
+import { styleText } from 'node:util'
+
+export type TextStyle = Parameters<typeof styleText>[0]
+
+/** The text in this colour or style, if the caller has found that its output shows them. */
+export function paint(isOn: boolean, style: TextStyle, text: string): string {
+  return isOn ? styleText(style, text, { validateStream: false }) : text
+}
