@@ -37,13 +37,9 @@ export async function createFile(path: string, bytes: Uint8Array): Promise<void>
 }
 
 async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
-  const file = await open(path, 'w', 0o600)
-  try {
-    await file.writeFile(bytes)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path, 'w', 0o600)
+  await file.writeFile(bytes)
+  await file.sync()
 }
 
 /** Syncs a folder, so that creations, renames and removals in it are durable. */
@@ -78,10 +74,6 @@ async function isFolder(path: string): Promise<boolean> {
 
 /** Makes the content of a file, or the entries of a folder, durable. */
 export async function syncPath(path: string, flags: number = constants.O_RDONLY): Promise<void> {
-  const file = await open(path, flags)
-  try {
-    await file.sync()
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path, flags)
+  await file.sync()
 }

@@ -122,7 +122,6 @@ function tableOfMarks(
 }
 
 /** The style of a table without colours. */
-export const PLAIN = { head: [], border: [], compact: true }
 
 function ratioOf(
   name: MetricName,

@@ -83,8 +83,7 @@ export class EventRecorder {
     const similar = this.#similarTo(about, event, now)
     const isCombined = similar.series.size >= MESSAGES_MAX && !similar.series.has(event.message)
     const key = isCombined ? '\0combined' : event.message
-    const series = similar.series.get(key) ?? this.#newSeries(about, event, now)
-    similar.series.set(key, series)
+    const series = similar.series.getOrInsertComputed(key, () => this.#newSeries(about, event, now))
     const message = `${isCombined ? '(combined from similar events): ' : ''}${event.message}`
     series.event = event
     series.message = message.slice(0, MESSAGE_LENGTH_MAX)

@@ -148,7 +148,7 @@ export class SchedulingQueue {
     const { pod, failures } = entry
     const waitFor = (changes: readonly SchedulerClusterEvent[]): void => {
       for (const change of changes) {
-        this.#waiting.set(change, (this.#waiting.get(change) ?? new Set()).add(entry))
+        this.#waiting.getOrInsertComputed(change, () => new Set()).add(entry)
       }
     }
     this.#due.remove(entry)

@@ -53,11 +53,7 @@ async function isForeign(path: string): Promise<boolean> {
   const found = await ifExists(lstat(path))
   if (found === undefined) return false
   if (!found.isFile()) return true
-  const file = await open(path)
-  try {
-    const { buffer } = await file.read(Buffer.alloc(HEAD.length))
-    return buffer.toString() !== HEAD
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path)
+  const { buffer } = await file.read(Buffer.alloc(HEAD.length))
+  return buffer.toString() !== HEAD
 }

@@ -25,7 +25,9 @@ export async function answerPoints(
   const message = (await readMessage(request)) as RestorePointRequest
   const dir = join(parts.flags.rootDir, 'plugins', LOCAL_DRIVER)
   const storage = await sharedStorage({ ...parts, dir })
-  const server = servers.get(storage) ?? new RestorePointServer(storage, parts.deps.signal)
-  servers.set(storage, server)
+  const server = servers.getOrInsertComputed(
+    storage,
+    () => new RestorePointServer(storage, parts.deps.signal),
+  )
   return server.answer(message).catch((error: unknown) => ({ error: errorText(error) }))
 }

@@ -1,6 +1,6 @@
 import type { Contender } from '../../harness/store/contender.ts'
 import { METRICS } from '../figures.ts'
-import { heading, machine, PLAIN, show } from '../report.ts'
+import { heading, machine, show } from '../report.ts'
 import { isPeer, labelOf, type Paired, type PairedResult } from './rounds.ts'
 import { tableLines } from '../../../src/base/terminal/table.ts'
 

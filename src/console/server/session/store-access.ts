@@ -32,8 +32,7 @@ export function openClient(
 export function openStore(target: ConsoleStoreTarget, clock: Clock): ConsoleStoreAccess {
   const transports = new Map<string, KubeTransport>()
   const get: ConsoleStoreAccess['get'] = async (url, path, signal) => {
-    const transport = transports.get(url) ?? transportTo(url, target.tls ?? {})
-    transports.set(url, transport)
+    const transport = transports.getOrInsertComputed(url, () => transportTo(url, target.tls ?? {}))
     const { status, body } = await transport({ method: 'GET', path, headers: {}, signal })
     const text = String(await readBody(body, GET_BYTES_MAX))
     if (status !== 200) throw new Error(`${url}${path} returned HTTP status ${status}`)

@@ -19,8 +19,10 @@ export async function* sampleMembers(
   context: ConsoleStoreAccess & ConsoleCallContext,
 ): AsyncGenerator<AllMembersSample, never, void> {
   const { client, clock, signal } = context
-  const sampler = samplers.get(client) ?? new ConsoleStoreMemberSampler(context, clock)
-  samplers.set(client, sampler)
+  const sampler = samplers.getOrInsertComputed(
+    client,
+    () => new ConsoleStoreMemberSampler(context, clock),
+  )
   sampler.users += 1
   sampler.attend()
   try {

@@ -8,9 +8,7 @@ const bundles = new WeakMap<object, string>()
  * Empty if one is damaged, for which HAProxy would refuse its whole configuration.
  */
 export function authoritiesIn(holder: object, text = ''): string {
-  const pem = bundles.get(holder) ?? parseBundle(text)
-  bundles.set(holder, pem)
-  return pem
+  return bundles.getOrInsertComputed(holder, () => parseBundle(text))
 }
 
 function parseBundle(text: string): string {

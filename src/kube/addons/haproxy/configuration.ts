@@ -91,8 +91,7 @@ export class HaproxyConfigBuilder {
   /** Adds a backend unless an equal one exists, and returns its name. */
   backend(wanted: string, lines: readonly string[]): string {
     const base = identifier(wanted)
-    const variants = this.#backends.get(base) ?? new Map<string, string>()
-    this.#backends.set(base, variants)
+    const variants = this.#backends.getOrInsertComputed(base, () => new Map<string, string>())
     const text = lines.join('\n')
     const known = variants.get(text)
     if (known !== undefined) return known

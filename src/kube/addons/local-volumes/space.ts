@@ -114,8 +114,12 @@ export class VolumeSpaceMonitor {
     return [...all].map(([id, { capacityBytes }]) => {
       const mounts = mountsOf(table, volumes.dataDir(id))
       const name = id.replace(POOLED_PREFIX, '')
-      const gauge = this.#gauges.get(id) ?? { name, samples: [], limitBytes: 0, dueAt: 0 }
-      this.#gauges.set(id, gauge)
+      const gauge = this.#gauges.getOrInsertComputed(id, () => ({
+        name,
+        samples: [],
+        limitBytes: 0,
+        dueAt: 0,
+      }))
       for (const { point } of mounts)
         gauge.name = /~csi\/(.+)\/mount$/.exec(point)?.[1] ?? gauge.name
       if (!isPooled(id)) gauge.limitBytes = capacityBytes

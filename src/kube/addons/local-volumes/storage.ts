@@ -104,8 +104,7 @@ const opened = new WeakMap<LocalVolumeStorageOptions['deps'], Promise<LocalVolum
 
 /** The one storage of an agent, so that its driver and its backups share the locks. */
 export function sharedStorage(options: LocalVolumeStorageOptions): Promise<LocalVolumeStorage> {
-  const storage = opened.get(options.deps) ?? openStorage(options)
-  opened.set(options.deps, storage)
+  const storage = opened.getOrInsertComputed(options.deps, () => openStorage(options))
   storage.catch(() => opened.delete(options.deps))
   return storage
 }

@@ -53,8 +53,10 @@ export class AggregatedGroupVersions {
   #readAll(): readonly AggregatedGroupVersion[] {
     const found: AggregatedGroupVersion[] = []
     this.#registry.index.visit({ prefix: PLACE }, ({ stored }) => {
-      const version = this.#read.get(stored) ?? foreignVersion(stored.read()) ?? 'ours'
-      this.#read.set(stored, version)
+      const version = this.#read.getOrInsertComputed(
+        stored,
+        () => foreignVersion(stored.read()) ?? 'ours',
+      )
       if (version !== 'ours') found.push(version)
       return true
     })

@@ -32,7 +32,7 @@ export class RevocationChecker implements ConnectionAccessMonitor {
 
   /** Remembers that a watch or a stream rests on a token. */
   noteToken(peer: ApiCallerConnectionInfo, user: string, token: string): void {
-    this.#tokens.set(peer, (this.#tokens.get(peer) ?? new Map<string, string>()).set(user, token))
+    this.#tokens.getOrInsertComputed(peer, () => new Map<string, string>()).set(user, token)
   }
 
   async hasEnded(peer: ApiCallerConnectionInfo): Promise<boolean> {

@@ -88,8 +88,7 @@ export class ServiceAccountTokenIssuer {
     const claims = this.#key.verify(token)
     const isOurs = claims?.['iss'] === ISSUER || claims?.['iss'] === SECRET_ISSUER
     if (claims === undefined || !isOurs) return { problem: '' }
-    const meaning = this.#meanings.get(claims) ?? meaningOf(claims, token)
-    this.#meanings.set(claims, meaning)
+    const meaning = this.#meanings.getOrInsertComputed(claims, () => meaningOf(claims, token))
     const shared = meaning.audiences.filter((one) => audiences.includes(one))
     if (shared.length === 0) {
       const has = `token audiences ${quoted(meaning.audiences)}`
@@ -127,9 +126,9 @@ export class ServiceAccountTokenIssuer {
 
   #dependencyState(stored: StoredObject | undefined): TokenBoundObjectState | undefined {
     if (stored === undefined) return undefined
-    const state = this.#dependencyStates.get(stored) ?? tokenDependencyState(stored.read())
-    this.#dependencyStates.set(stored, state)
-    return state
+    return this.#dependencyStates.getOrInsertComputed(stored, () =>
+      tokenDependencyState(stored.read()),
+    )
   }
 }
 

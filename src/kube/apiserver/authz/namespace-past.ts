@@ -40,8 +40,7 @@ export async function checkNamespacePast(
  * with the first list or watch instead, which shows no earlier revision, so its client can go on.
  */
 async function firstRead(registry: WatchCache, namespace: StoredObject): Promise<number> {
-  const known = firstReads.get(registry) ?? new WeakMap<StoredObject, number>()
-  firstReads.set(registry, known)
+  const known = firstReads.getOrInsertComputed(registry, () => new WeakMap<StoredObject, number>())
   const revision = known.get(namespace) ?? (await registry.latest())
   // Another request may have come first meanwhile.
   const first = Math.min(revision, known.get(namespace) ?? revision)

@@ -91,9 +91,7 @@ export class RbacPolicyIndex {
 
 /** The map under a key, which is added if it is missing. */
 function inner<Value>(outer: Map<string, Map<string, Value>>, key: string): Map<string, Value> {
-  const map = outer.get(key) ?? new Map<string, Value>()
-  outer.set(key, map)
-  return map
+  return outer.getOrInsertComputed(key, () => new Map<string, Value>())
 }
 
 /** The storage path of the role that a binding in `namespace` refers to. */

@@ -23,7 +23,7 @@ export class RoleIndex {
     if (rules === undefined) return void this.#rules.delete(path)
     this.#rules.set(path, rules)
     for (const term of rules.flatMap(termsOf)) {
-      this.#byTerm.set(term, (this.#byTerm.get(term) ?? new Set<string>()).add(path))
+      this.#byTerm.getOrInsertComputed(term, () => new Set<string>()).add(path)
     }
   }
 

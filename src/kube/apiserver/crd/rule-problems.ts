@@ -57,12 +57,7 @@ export function ruleProblems(
 }
 
 function rulesOf({ schema, at }: CrdValueWithSchema): readonly CompiledCrdRule[] {
-  let rules = compiled.get(schema)
-  if (rules === undefined) {
-    rules = compileRules(schema, at === '').rules
-    compiled.set(schema, rules)
-  }
-  return rules
+  return compiled.getOrInsertComputed(schema, () => compileRules(schema, at === '').rules)
 }
 
 function firstLine(text: string): string {

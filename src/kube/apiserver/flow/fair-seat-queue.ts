@@ -141,9 +141,7 @@ export class FairSeatQueue {
   }
 
   #flowOf(name: string): FlowRequests {
-    const flow = this.#flows.get(name) ?? { running: 0, waiting: [] }
-    this.#flows.set(name, flow)
-    return flow
+    return this.#flows.getOrInsertComputed(name, () => ({ running: 0, waiting: [] }))
   }
 
   #forgetIfIdle(name: string, { running, waiting }: FlowRequests): void {

@@ -22,11 +22,10 @@ export class ApiRequestMetrics {
   /** Records the start of a response. `info` is undefined if the URL was malformed. */
   note(request: ApiRequest, info: RequestInfo | undefined, status: number, tookMs: number): void {
     const verb = verbOf(request, info)
-    let counts = this.#verbs.get(verb)
-    if (counts === undefined) {
-      counts = { byCode: new Map(), durations: new Map() }
-      this.#verbs.set(verb, counts)
-    }
+    const counts = this.#verbs.getOrInsertComputed(verb, () => ({
+      byCode: new Map(),
+      durations: new Map(),
+    }))
     const code = status >= 400 && request.signal.aborted ? CLIENT_GONE : status
     counts.byCode.set(code, (counts.byCode.get(code) ?? 0) + 1)
     const scope = scopeOf(info)

@@ -23,12 +23,7 @@ export class WatchEventLogs {
   /** The log for `path`, which must include at least the resource. */
   of(path: string): WatchEventLog {
     const corner = path.slice(0, path.indexOf('/'))
-    let log = this.#logs.get(corner)
-    if (log === undefined) {
-      log = new WatchEventLog(this.#startRevision)
-      this.#logs.set(corner, log)
-    }
-    return log
+    return this.#logs.getOrInsertComputed(corner, () => new WatchEventLog(this.#startRevision))
   }
 
   add(event: ObjectChangeEvent): void {

@@ -32,8 +32,7 @@ const knownSteps = new Map<string, readonly string[]>()
 
 /** The value at a dotted path. */
 export function at(object: JsonObject, path: string): JsonValue | undefined {
-  let steps = knownSteps.get(path)
-  if (steps === undefined) knownSteps.set(path, (steps = path.split('.')))
+  const steps = knownSteps.getOrInsertComputed(path, () => path.split('.'))
   let value: JsonValue | undefined = object
   for (const step of steps) value = isObject(value) ? value[step] : undefined
   return value

@@ -16,8 +16,7 @@ const PEERS = new WeakMap<Socket, ApiCallerWithCertExpiry>()
 /** The client of a connection. Call it for each request: a connection may outlive a certificate. */
 export function peerOf(socket: Socket): ApiCallerConnectionInfo {
   if (!(socket instanceof TLSSocket)) return { type: 'insecure', address: addressOf(socket) }
-  const known = PEERS.get(socket) ?? readPeer(socket)
-  PEERS.set(socket, known)
+  const known = PEERS.getOrInsertComputed(socket, () => readPeer(socket))
   // The system's time, by which the handshake has checked the certificate too.
   return Date.now() <= known.validUntil ? known.peer : unidentified(socket)
 }

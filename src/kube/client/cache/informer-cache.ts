@@ -74,5 +74,5 @@ function reindex<Type>(
     found.delete(key)
     if (found.size === 0) entries.delete(term)
   }
-  for (const term of terms) entries.set(term, (entries.get(term) ?? new Map()).set(key, object))
+  for (const term of terms) entries.getOrInsertComputed(term, () => new Map()).set(key, object)
 }

@@ -56,9 +56,7 @@ export class ClusterObjectInventory {
 
   /** The inventory of a process. The first call starts it. */
   static of(deps: KubeComponentDeps): ClusterObjectInventory {
-    const inventory = shared.get(deps.informers) ?? new ClusterObjectInventory(deps)
-    shared.set(deps.informers, inventory)
-    return inventory
+    return shared.getOrInsertComputed(deps.informers, () => new ClusterObjectInventory(deps))
   }
 
   private constructor(deps: KubeComponentDeps) {

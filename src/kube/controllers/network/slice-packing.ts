@@ -33,8 +33,10 @@ export function pack(
   const groups = new Map<string, { shape: EndpointSliceShape; wanted: Map<string, Endpoint> }>()
   for (const { endpoint, ...shape } of entries) {
     const key = shapeKey(shape)
-    const group = groups.get(key) ?? { shape, wanted: new Map<string, Endpoint>() }
-    groups.set(key, group)
+    const group = groups.getOrInsertComputed(key, () => ({
+      shape,
+      wanted: new Map<string, Endpoint>(),
+    }))
     if (!group.wanted.has(identityOf(endpoint))) group.wanted.set(identityOf(endpoint), endpoint)
   }
   const slices = stored.toSorted(oldestFirst)

@@ -54,9 +54,7 @@ export function oncePerList<Item, Value>(
 ): (list: readonly Item[]) => Value {
   const known = new WeakMap<object, Value>()
   return (list) => {
-    const value = known.get(list) ?? derive(list)
-    known.set(list, value)
-    return value
+    return known.getOrInsertComputed(list, () => derive(list))
   }
 }
 

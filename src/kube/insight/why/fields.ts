@@ -65,5 +65,5 @@ export function keysOf(object: KubeObject | undefined): readonly string[] {
 
 /** The source of a pattern that matches a text as a whole word or host name. */
 export function wordPattern(text: string): string {
-  return `(?<![-\\w.])${text.replaceAll(/[^\w]/g, '\\$&')}(?![-\\w.])`
+  return `(?<![-\\w.])${RegExp.escape(text)}(?![-\\w.])`
 }

@@ -67,12 +67,8 @@ async function readMessageFile(path: string): Promise<string> {
 /** Running containers have the file mounted, so it keeps its inode and is never seen empty. */
 async function overwrite(path: string, text: string, mode: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o750 })
-  const file = await open(path, O_WRONLY | O_CREAT | O_NOFOLLOW)
-  try {
-    await file.writeFile(text)
-    await file.truncate(Buffer.byteLength(text))
-    await file.chmod(mode)
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path, O_WRONLY | O_CREAT | O_NOFOLLOW)
+  await file.writeFile(text)
+  await file.truncate(Buffer.byteLength(text))
+  await file.chmod(mode)
 }

@@ -58,7 +58,7 @@ function locationOf(key: string): string {
 /** A `*` stands for part of one label of the host. The port must be equal, the path a prefix. */
 function matches(location: string, { host, path }: ImageReference): boolean {
   const [pattern = '', ...prefix] = location.split('/')
-  const literals = pattern.split(/\*+/).map((text) => text.replaceAll(/[^\w-]/g, '\\$&'))
+  const literals = pattern.split(/\*+/).map((text) => RegExp.escape(text))
   // The bound keeps a pattern with many wildcards from taking exponential time.
   if (literals.length > 5) return false
   return new RegExp(`^${literals.join('[^.:]*')}$`).test(host) && path.startsWith(prefix.join('/'))

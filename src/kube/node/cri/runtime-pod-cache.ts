@@ -24,8 +24,7 @@ export class RuntimePodCache {
 
   /** The pod's state, no older than its last invalidation. */
   get(uid: string): Promise<CriPodRecord> {
-    const entry = this.#entries.get(uid) ?? { isStale: true }
-    this.#entries.set(uid, entry)
+    const entry = this.#entries.getOrInsertComputed(uid, () => ({ isStale: true }))
     if (entry.isStale || entry.read === undefined) {
       entry.isStale = false
       entry.read = this.#read(uid, entry, entry.read)

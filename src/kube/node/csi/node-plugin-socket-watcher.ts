@@ -90,8 +90,7 @@ export class NodePluginSocketWatcher {
       this.#queue.add(PUBLISH)
     }
     if (identity === undefined) return
-    const socket = this.#sockets.get(name) ?? { identity, failures: 0 }
-    this.#sockets.set(name, socket)
+    const socket = this.#sockets.getOrInsertComputed(name, () => ({ identity, failures: 0 }))
     if (socket.plugin !== undefined) return
     const { register } = await import('./handshake.ts')
     socket.plugin = await register(path, this.#drivers, this.#others)

@@ -77,9 +77,7 @@ function pressureOn(pod: Pod, { status }: Node): ReasonAndMessage | undefined {
 function requestsOf(pod: Pod): ResourceAmounts {
   const { spec, status } = pod
   if (status.extendedResourceClaimStatus !== undefined) return nodeRequests(pod)
-  const requests = parsed.get(spec) ?? podRequests(spec)
-  parsed.set(spec, requests)
-  return requests
+  return parsed.getOrInsertComputed(spec, () => podRequests(spec))
 }
 
 function shortageOf(pod: Pod, node: Node, others: readonly Pod[]): ReasonAndMessage | undefined {

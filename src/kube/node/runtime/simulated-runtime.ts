@@ -85,8 +85,11 @@ export class SimulatedRuntime implements ContainerRuntime {
     const id = `${uid}-${attempt}`
     if (this.#owners.has(id)) throw new Error(`the sandbox ${id} exists already`)
     const ips = config.pod.spec.hostNetwork === true ? [] : this.#network.allocate(config)
-    const pod = this.#pods.get(uid) ?? { uid, sandboxes: new Map(), containers: new Map() }
-    this.#pods.set(uid, pod)
+    const pod = this.#pods.getOrInsertComputed(uid, () => ({
+      uid,
+      sandboxes: new Map(),
+      containers: new Map(),
+    }))
     this.#owners.set(id, pod)
     pod.sandboxes.set(id, { id, attempt, ips, isReady: true })
     this.#changed(uid)

@@ -85,8 +85,9 @@ export class PodConfigSources {
     only?: ObjectName,
   ): Promise<Informer<KubeObject>> {
     const id = `${resource.plural}/${only ? keyOf(only) : ''}`
-    const source = this.#sources.get(id) ?? this.#watch(resource, only ? selectionByName(only) : {})
-    this.#sources.set(id, source)
+    const source = this.#sources.getOrInsertComputed(id, () =>
+      this.#watch(resource, only ? selectionByName(only) : {}),
+    )
     source.podUids.add(podUid)
     if (!source.isSynced) await this.#waitForList(source)
     if (source.isSynced) return source.informer

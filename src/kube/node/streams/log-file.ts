@@ -76,17 +76,13 @@ export async function tailLog(
   path: string,
   { lines, bytes }: { readonly lines: number; readonly bytes: number },
 ): Promise<string> {
-  const file = await open(path)
-  try {
-    const reader = new CriLogReader(file)
-    await reader.seekTail(lines)
-    let tail = Buffer.alloc(0)
-    for (let entries = await reader.next(); entries; entries = await reader.next()) {
-      tail = Buffer.concat([tail, ...entries.map(({ text }) => text)])
-      tail = tail.subarray(Math.max(0, tail.length - bytes))
-    }
-    return tail.toString()
-  } finally {
-    await file.close()
+  await using file = await open(path)
+  const reader = new CriLogReader(file)
+  await reader.seekTail(lines)
+  let tail = Buffer.alloc(0)
+  for (let entries = await reader.next(); entries; entries = await reader.next()) {
+    tail = Buffer.concat([tail, ...entries.map(({ text }) => text)])
+    tail = tail.subarray(Math.max(0, tail.length - bytes))
   }
+  return tail.toString()
 }

@@ -154,8 +154,10 @@ export class PodVolumeSet {
     await this.#dirs.mountMemory()
     signal.throwIfAborted()
     const path = join(this.#dirs.memory, name)
-    const files = this.#files.get(name) ?? new ProjectedFilesVolume(this.#deps, path, spec)
-    this.#files.set(name, files)
+    const files = this.#files.getOrInsertComputed(
+      name,
+      () => new ProjectedFilesVolume(this.#deps, path, spec),
+    )
     await files.setUp()
     const type = FILE_TYPES.find((one) => volume[one] !== undefined) ?? 'projected'
     await this.#track(this.#show(path, type, name))

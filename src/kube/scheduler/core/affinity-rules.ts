@@ -75,8 +75,8 @@ export const affinityScore: SchedulerScorePlugin = ({ info: { pod }, cluster, vi
   const add = (node: SchedulerNodeInfo, key: string, weight: number): void => {
     const domain = domainOf(node, key)
     if (domain === undefined || weight === 0) return
-    const sums = points.get(key) ?? new Map<string | undefined, number>()
-    points.set(key, sums.set(domain, (sums.get(domain) ?? 0) + weight))
+    const sums = points.getOrInsertComputed(key, () => new Map<string | undefined, number>())
+    sums.set(domain, (sums.get(domain) ?? 0) + weight)
   }
   for (const { term, weight } of preferredTerms(pod)) {
     const query = queryOf([term], pod, view)

@@ -28,7 +28,7 @@ export class PodNodeAssignments {
   /** The pod must not be assigned yet. */
   add(info: SchedulerPodInfo, nodeName: string): void {
     this.#nodeNames.set(info.uid, nodeName)
-    this.#pods.set(nodeName, (this.#pods.get(nodeName) ?? new Map()).set(info.uid, info))
+    this.#pods.getOrInsertComputed(nodeName, () => new Map()).set(info.uid, info)
     this.#countTags(info, nodeName, 1)
   }
 

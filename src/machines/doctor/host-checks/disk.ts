@@ -70,18 +70,14 @@ export function judgeDisk(
 
 async function timeSyncs(dir: string): Promise<number> {
   const path = join(dir, `.keelson-doctor-${randomUUID()}`)
-  const file = await open(path, 'wx', 0o600)
-  try {
-    await unlink(path)
-    const times: number[] = []
-    while (times.length < SYNCS) {
-      const began = performance.now()
-      await file.write(Buffer.alloc(4096))
-      await file.datasync()
-      times.push(performance.now() - began)
-    }
-    return times.toSorted((a, b) => a - b)[Math.floor(SYNCS / 2)] ?? 0
-  } finally {
-    await file.close()
+  await using file = await open(path, 'wx', 0o600)
+  await unlink(path)
+  const times: number[] = []
+  while (times.length < SYNCS) {
+    const began = performance.now()
+    await file.write(Buffer.alloc(4096))
+    await file.datasync()
+    times.push(performance.now() - began)
   }
+  return times.toSorted((a, b) => a - b)[Math.floor(SYNCS / 2)] ?? 0
 }

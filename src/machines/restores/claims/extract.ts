@@ -82,18 +82,18 @@ export async function writeEntry(
   if (type === 'folder') await mkdir(at)
   if (type === 'link') await symlink(Buffer.from(target, 'latin1'), at)
   if (type !== 'file') return
-  const file = await open(at, constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL, 0o600)
-  try {
-    let size = 0
-    for await (const part of parts()) {
-      const length = typeof part === 'number' ? part : part.length
-      if (typeof part !== 'number') await writeAt(file, part, size)
-      size += length
-    }
-    await file.truncate(size)
-  } finally {
-    await file.close()
+  await using file = await open(
+    at,
+    constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL,
+    0o600,
+  )
+  let size = 0
+  for await (const part of parts()) {
+    const length = typeof part === 'number' ? part : part.length
+    if (typeof part !== 'number') await writeAt(file, part, size)
+    size += length
   }
+  await file.truncate(size)
 }
 
 /** Gives an entry its mode and time, and its owner if this process may. */

@@ -102,8 +102,7 @@ export function keyForNodes(repository: ResticRepositoryAccess): Promise<ResticR
     const id = await idOf(repository, new AbortController().signal)
     return withKeyOf('nodes', withDerivedPassword(repository, id))
   }
-  const key = keys.get(repository) ?? derive()
-  keys.set(repository, key)
+  const key = keys.getOrInsertComputed(repository, () => derive())
   key.catch(() => keys.delete(repository))
   return key
 }

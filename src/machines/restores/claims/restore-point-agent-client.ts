@@ -44,9 +44,7 @@ export class RestorePointAgentClient {
 
   /** Undefined if the node answers. Rejects if the user may not ask it. */
   absenceOf(node: string): Promise<NodeAgentUnavailability | undefined> {
-    const absence = this.#absences.get(node) ?? this.#probe(node)
-    this.#absences.set(node, absence)
-    return absence
+    return this.#absences.getOrInsertComputed(node, () => this.#probe(node))
   }
 
   /** Has each node tried again, since it may have come back or died. */

@@ -100,9 +100,7 @@ export class RaftPeerMetricsTracker {
   }
 
   #of(id: MemberId): RaftPeerCounters {
-    let count = this.#counts.get(id)
-    if (count === undefined) this.#counts.set(id, (count = new RaftPeerCounters()))
-    return count
+    return this.#counts.getOrInsertComputed(id, () => new RaftPeerCounters())
   }
 }
 

@@ -196,8 +196,8 @@ export function newestCommon(trails: ReadonlyMap<bigint, readonly HistoryChecksu
   const known = new Map<number, Map<bigint, number>>()
   for (const [id, marks] of trails) {
     for (const { revision, sum } of marks) {
-      const sums = known.get(revision) ?? new Map<bigint, number>()
-      known.set(revision, sums.set(id, sum))
+      const sums = known.getOrInsertComputed(revision, () => new Map<bigint, number>())
+      sums.set(id, sum)
     }
   }
   const best = [...known].toSorted(([a, one], [b, other]) => other.size - one.size || b - a)[0]

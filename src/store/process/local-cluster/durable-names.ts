@@ -28,10 +28,6 @@ export function makeFolderNow(path: string): void {
 export async function replaceText(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text, { flush: true })
   await rename(`${path}.new`, path)
-  const folder = await open(dirname(path), 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
+  await using folder = await open(dirname(path), 'r')
+  await folder.sync()
 }

@@ -185,16 +185,12 @@ export class MemberProcess {
   }
 
   async #newLog(): Promise<string> {
-    const file = await open(this.spec.logFile, 'r')
-    try {
-      const { size } = await file.stat()
-      const bytes = Buffer.alloc(Math.max(size - this.#logOffset, 0))
-      await file.read(bytes, 0, bytes.length, this.#logOffset)
-      this.#logOffset += bytes.length
-      return bytes.toString('utf8')
-    } finally {
-      await file.close()
-    }
+    await using file = await open(this.spec.logFile, 'r')
+    const { size } = await file.stat()
+    const bytes = Buffer.alloc(Math.max(size - this.#logOffset, 0))
+    await file.read(bytes, 0, bytes.length, this.#logOffset)
+    this.#logOffset += bytes.length
+    return bytes.toString('utf8')
   }
 }
 

@@ -8,7 +8,6 @@ const idsByRecord = new WeakMap<EtcdMoveRecord, ReadonlySet<string>>()
  */
 export function isRenewedWithoutLogin(record: EtcdMoveRecord | undefined, lease: bigint): boolean {
   if (record?.leasesWithoutLogin === undefined) return false
-  const ids = idsByRecord.get(record) ?? new Set(record.leasesWithoutLogin)
-  idsByRecord.set(record, ids)
+  const ids = idsByRecord.getOrInsertComputed(record, () => new Set(record.leasesWithoutLogin))
   return ids.has(lease.toString(16))
 }

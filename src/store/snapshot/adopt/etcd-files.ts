@@ -78,10 +78,6 @@ export async function fingerprint(files: EtcdDataFiles, walEnd: number): Promise
 
 /** Past the end of the file it gives zeros, as the preallocated part of a segment does. */
 async function readPart(path: string, start: number, length: number): Promise<Uint8Array> {
-  const file = await open(path, 'r')
-  try {
-    return (await file.read(new Uint8Array(length), 0, length, start)).buffer
-  } finally {
-    await file.close()
-  }
+  await using file = await open(path, 'r')
+  return (await file.read(new Uint8Array(length), 0, length, start)).buffer
 }

@@ -56,9 +56,10 @@ export class MemberSimObserver {
   }
 
   #lifeOf(member: RunningMember, name: string): string {
-    const known = this.#lives.get(member) ?? `${name} in life ${(this.#lifeCount += 1)}`
-    this.#lives.set(member, known)
-    return known
+    return this.#lives.getOrInsertComputed(
+      member,
+      () => `${name} in life ${(this.#lifeCount += 1)}`,
+    )
   }
 
   #look(): void {

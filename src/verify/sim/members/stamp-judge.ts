@@ -22,8 +22,7 @@ export class StampJudge {
   see(newest: StampRun | undefined): void {
     if (newest === undefined || newest.isUpperBound) return
     const { last, time, user } = newest
-    const known = this.#stamps.get(last) ?? { time, user }
-    this.#stamps.set(last, known)
+    const known = this.#stamps.getOrInsertComputed(last, () => ({ time, user }))
     if (known.time === time && known.user === user) return
     this.#disagreements.add(`members disagree on the time or the author of revision ${last}`)
   }

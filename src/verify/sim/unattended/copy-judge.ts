@@ -50,8 +50,7 @@ export class CopyJudge {
   #copies(counts: (storePath: string, current: string) => boolean): ReadonlySet<string> {
     const found = new Set<string>()
     const search = (bytes: Uint8Array): void => {
-      const marks = this.#searched.get(bytes) ?? marksIn(bytes)
-      this.#searched.set(bytes, marks)
+      const marks = this.#searched.getOrInsertComputed(bytes, () => marksIn(bytes))
       for (const mark of marks) found.add(mark)
     }
     for (const { files } of this.places) files.values().forEach(search)

@@ -37,9 +37,10 @@ export class VolumeSimNode implements SimVolumeMachine {
 
   /** A volume that the machine has never had has an empty disk. */
   volumeOf(handle: string): SimNodeVolume {
-    const volume = this.volumes.get(handle) ?? new SimNodeVolume(this.#cluster, this, handle)
-    this.volumes.set(handle, volume)
-    return volume
+    return this.volumes.getOrInsertComputed(
+      handle,
+      () => new SimNodeVolume(this.#cluster, this, handle),
+    )
   }
 
   tick(): void {

@@ -27,8 +27,7 @@ export async function existingPodWarnings(
       .map(({ reason }) => reason)
       .join(', ')
     if (reasons === '') continue
-    const names = namesByReasons.get(reasons) ?? []
-    namesByReasons.set(reasons, names)
+    const names = namesByReasons.getOrInsert(reasons, [])
     names.push(pod.metadata.name)
   }
   const level = 'new PodSecurity enforce level'

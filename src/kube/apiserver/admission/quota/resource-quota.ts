@@ -167,8 +167,7 @@ function inTurn<Result>(
   namespace: string,
   charge: () => Promise<Result>,
 ): Promise<Result> {
-  const turns = turnsByServer.get(main) ?? new KeyedLock()
-  turnsByServer.set(main, turns)
+  const turns = turnsByServer.getOrInsertComputed(main, () => new KeyedLock())
   const deadline = clock.now() + WAIT_MS_MAX
   return turns.hold([namespace], () => {
     if (clock.now() <= deadline) return charge()

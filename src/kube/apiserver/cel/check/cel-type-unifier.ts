@@ -19,9 +19,7 @@ export class CelTypeUnifier {
     const renamed = new Map<string, CelType>()
     const rename = (type: CelType): CelType => {
       if (!isVariable(type)) return mapped(type, rename)
-      const variable = renamed.get(type.name) ?? this.fresh()
-      renamed.set(type.name, variable)
-      return variable
+      return renamed.getOrInsertComputed(type.name, () => this.fresh())
     }
     return types.map(rename)
   }

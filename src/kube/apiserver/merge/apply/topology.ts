@@ -67,8 +67,7 @@ function withRepeatsJoined(
   const joined = new Map<string, OwnableFieldValue>()
   const repeats = new Map<string, JsonValue[]>()
   for (const [step, part] of parts) {
-    const values = repeats.get(step) ?? []
-    repeats.set(step, values)
+    const values = repeats.getOrInsert(step, [])
     values.push(part.value)
     joined.set(step, values.length === 1 ? part : { topology: LEAF, value: values })
   }

@@ -54,12 +54,9 @@ export function itemJson(kind: ApiKind, stored: StoredObject): ResponseChunks {
 
 /** How the stored texts of a kind begin. */
 function headOf(kind: ApiKind): Buffer {
-  let head = heads.get(kind)
-  if (head === undefined) {
-    head = Buffer.from(`{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",${METADATA}`)
-    heads.set(kind, head)
-  }
-  return head
+  return heads.getOrInsertComputed(kind, () =>
+    Buffer.from(`{"kind":"${kind.kind}","apiVersion":"${kind.apiVersion}",${METADATA}`),
+  )
 }
 
 function versionField({ revision }: StoredObject, followsField: boolean): string {

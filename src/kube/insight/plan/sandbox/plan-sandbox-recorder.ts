@@ -150,8 +150,7 @@ export class PlanSandboxRecorder {
     if (now !== undefined) this.#newPods.add(pod.metadata.uid)
     else if (!this.#newPods.delete(pod.metadata.uid)) return
     const workload = refText(workloadOf(pod, this.everything))
-    const churn = this.#churn.get(workload) ?? { live: 0, peak: 0, lost: 0 }
-    this.#churn.set(workload, churn)
+    const churn = this.#churn.getOrInsertComputed(workload, () => ({ live: 0, peak: 0, lost: 0 }))
     churn.live += now === undefined ? -1 : 1
     churn.peak = Math.max(churn.peak, churn.live)
     if (now !== undefined || ++churn.lost <= churn.peak + CHURN_MAX) return

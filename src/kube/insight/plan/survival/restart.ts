@@ -34,9 +34,9 @@ export function obstacleToRestart(
 ): UnreplaceablePod | undefined {
   const usage = new Map<Node, Map<string, number>>()
   const usedOn = (node: Node): Map<string, number> => {
-    const used = usage.get(node) ?? totalRequests(podsOn.get(node.metadata.name) ?? [])
-    usage.set(node, used)
-    return used
+    return usage.getOrInsertComputed(node, () =>
+      totalRequests(podsOn.get(node.metadata.name) ?? []),
+    )
   }
   const place = (pod: Pod): string | undefined => {
     const allowed = allowedNodes(all, nodes, pod)

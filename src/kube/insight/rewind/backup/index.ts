@@ -74,9 +74,8 @@ export class BackupHistorySource implements ObjectHistorySource {
       if (!isNamed && !isDefinition && !mayBeOwned) continue
       // A view would keep the whole page of the file.
       const copy = { ...kv, key: new Uint8Array(), value: Uint8Array.from(kv.value) }
-      const writes = this.#writes.get(path) ?? []
+      const writes = this.#writes.getOrInsert(path, [])
       writes.push({ revision, kv: isDelete ? undefined : new KeyValue(copy) })
-      this.#writes.set(path, writes)
     }
   }
 

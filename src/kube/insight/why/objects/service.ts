@@ -31,9 +31,8 @@ const BY_LABEL = oncePerList((all: readonly Pod[]) => {
   const index = new Map<string, Pod[]>()
   for (const pod of all.filter(isActive)) {
     for (const pair of Object.entries(pod.metadata.labels ?? {})) {
-      const pods = index.get(pair.join('=')) ?? []
+      const pods = index.getOrInsert(pair.join('='), [])
       pods.push(pod)
-      index.set(pair.join('='), pods)
     }
   }
   return index

@@ -203,8 +203,7 @@ export class LiveDiagnosisRunner {
         })
         this.#answers.set(key, answer)
       }
-      const fetching = this.#fetches.get(key) ?? store()
-      this.#fetches.set(key, fetching)
+      const fetching = this.#fetches.getOrInsertComputed(key, () => store())
       throw new NotFetched(fetching)
     }
     const answer = this.#answers.get(key)

@@ -31,14 +31,10 @@ export async function readIfThere(
   memory?: ArrayBufferLike,
 ): Promise<Uint8Array | undefined> {
   try {
-    const file = await open(path, 'r')
-    try {
-      const { size } = await file.stat()
-      const isRoom = memory !== undefined && memory.byteLength >= size
-      return await readWhole(file, new Uint8Array(isRoom ? memory : new ArrayBuffer(size), 0, size))
-    } finally {
-      await file.close()
-    }
+    await using file = await open(path, 'r')
+    const { size } = await file.stat()
+    const isRoom = memory !== undefined && memory.byteLength >= size
+    return await readWhole(file, new Uint8Array(isRoom ? memory : new ArrayBuffer(size), 0, size))
   } catch (error) {
     if (isMissing(error)) return undefined
     throw error
