@@ -44,6 +44,18 @@ export function sleep(clock: Clock, milliseconds: number, signal?: AbortSignal):
   })
 }
 
+/** A signal that aborts after a time. Disposing of it cancels the timer. */
+export interface TimeLimit extends Disposable {
+  readonly signal: AbortSignal
+}
+
+/** As `AbortSignal.timeout`, but on any clock, and it leaves no timer behind. */
+export function timeLimit(clock: Pick<Clock, 'after'>, milliseconds: number): TimeLimit {
+  const limit = new AbortController()
+  const timer = milliseconds < Infinity ? clock.after(milliseconds, () => limit.abort()) : undefined
+  return { signal: limit.signal, [Symbol.dispose]: () => timer?.cancel() }
+}
+
 /**
  * How long to sleep before a date. Timers miss a change of the clock and a suspend, so a long wait
  * checks the date every minute. A date of Infinity gives Infinity.

@@ -1,5 +1,12 @@
 import { setMaxListeners } from 'node:events'
-import { errorText, sleep, type Clock, type Timer } from '../../base/index.ts'
+import {
+  errorText,
+  sleep,
+  type Clock,
+  type Timer,
+  timeLimit,
+  unlessAborted,
+} from '../../base/index.ts'
 import type { KubeComponentDeps } from './cache/informers.ts'
 import { LeaderElectionLease, type LeaderElectionCandidate } from './leader-election-lease.ts'
 import type { LeaderElectionTerm } from './transport.ts'
@@ -121,14 +128,14 @@ function renewalAfter(askedAt: number): number {
 }
 
 /** The outcome of a request, or an error if it fails or takes too long. */
-function within<Value>(clock: Clock, ms: number, request: Promise<Value>): Promise<Value | Error> {
-  return new Promise((resolve) => {
-    const timer = clock.after(ms, () => resolve(new Error(`no response in ${ms} ms`)))
-    void request
-      .catch((error: unknown) => new Error(errorText(error)))
-      .then((outcome) => {
-        timer.cancel()
-        resolve(outcome)
-      })
-  })
+async function within<Value>(
+  clock: Clock,
+  ms: number,
+  request: Promise<Value>,
+): Promise<Value | Error> {
+  using limit = timeLimit(clock, ms)
+  return await unlessAborted(request, limit.signal).catch(
+    (error: unknown) =>
+      new Error(limit.signal.aborted ? `no response in ${ms} ms` : errorText(error)),
+  )
 }

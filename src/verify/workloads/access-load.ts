@@ -1,4 +1,4 @@
-import { sleep, type Random } from '../../base/index.ts'
+import { sleep, type Random, timeLimit } from '../../base/index.ts'
 import { ClientError } from '../../client/index.ts'
 import {
   needsOf,
@@ -58,8 +58,7 @@ async function watchSome(seat: AuthWorkloadUser): Promise<void> {
   const span = { key: randomArea(random), end: AREAS.at(-1) ?? '' }
   const needs: readonly RequiredPermission[] = [{ kind: 'read', span }]
   const invoked = now()
-  const stop = new AbortController()
-  const timer = context.clock.after(random.next() * WATCH_MS, () => stop.abort())
+  using stop = timeLimit(context.clock, random.next() * WATCH_MS)
   const watch = client.watch(keysOf(span), { previous: true, signal: stop.signal })
   const note = (laggedAt: number, error?: unknown): void => {
     recordAccess(seat, { what: 'watch', needs, invoked, returned: now(), laggedAt }, error)
@@ -71,8 +70,6 @@ async function watchSome(seat: AuthWorkloadUser): Promise<void> {
   } catch (error) {
     if (!(error instanceof ClientError)) throw error
     note(0, error)
-  } finally {
-    timer.cancel()
   }
 }
 

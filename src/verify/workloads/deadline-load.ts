@@ -1,4 +1,11 @@
-import { errorText, latin1ToBytes, sleep, type Clock, type Random } from '../../base/index.ts'
+import {
+  errorText,
+  latin1ToBytes,
+  sleep,
+  type Clock,
+  type Random,
+  timeLimit,
+} from '../../base/index.ts'
 import type { ClientOperationOutcome } from '../judge/index.ts'
 import type { Encodable, PutRequest } from '../../proto/index.ts'
 import { RpcError } from '../../rpc/index.ts'
@@ -62,25 +69,20 @@ async function putWithRetries(
   clock: Clock,
 ): Promise<ClientOperationOutcome> {
   const deadline = clock.now() + TIMEOUT_MS + CLIENT_LAG_MS
-  const cancel = new AbortController()
-  const timer = clock.after(TIMEOUT_MS + CANCEL_AFTER_MS, () => cancel.abort())
+  using cancel = timeLimit(clock, TIMEOUT_MS + CANCEL_AFTER_MS)
   let error = 'context deadline exceeded'
-  try {
-    for (let at = first; ; at++) {
-      const send = members[at % members.length]
-      const leftMicroseconds = Math.ceil(Math.min(deadline - clock.now(), TIMEOUT_MS) * 1000)
-      if (send === undefined || leftMicroseconds <= 0) break
-      try {
-        const revision = await send(request, `${leftMicroseconds}u`, cancel.signal)
-        return { type: 'ok', revision, succeeded: true, deleted: 0, kvs: undefined }
-      } catch (cause) {
-        if (!(cause instanceof RpcError)) throw cause
-        error = errorText(cause)
-        if (cause.code !== 'DeadlineExceeded' && cause.code !== 'Canceled') break
-      }
+  for (let at = first; ; at++) {
+    const send = members[at % members.length]
+    const leftMicroseconds = Math.ceil(Math.min(deadline - clock.now(), TIMEOUT_MS) * 1000)
+    if (send === undefined || leftMicroseconds <= 0) break
+    try {
+      const revision = await send(request, `${leftMicroseconds}u`, cancel.signal)
+      return { type: 'ok', revision, succeeded: true, deleted: 0, kvs: undefined }
+    } catch (cause) {
+      if (!(cause instanceof RpcError)) throw cause
+      error = errorText(cause)
+      if (cause.code !== 'DeadlineExceeded' && cause.code !== 'Canceled') break
     }
-    return { type: 'unknown', error }
-  } finally {
-    timer.cancel()
   }
+  return { type: 'unknown', error }
 }

@@ -1,4 +1,4 @@
-import { errorText, showId, type Clock } from '../../../base/index.ts'
+import { errorText, showId, type Clock, timeLimit } from '../../../base/index.ts'
 import type { Client } from '../../../client/index.ts'
 import { method, type StatusResponse } from '../../../proto/index.ts'
 import type {
@@ -70,8 +70,7 @@ export class MemberStatusProbe {
 
   /** Renews the rates. Never rejects. */
   async askMetrics(): Promise<void> {
-    const late = new AbortController()
-    const timer = this.#clock.after(METRICS_MS, () => late.abort())
+    using late = timeLimit(this.#clock, METRICS_MS)
     try {
       const text = await this.#access.get(this.url, '/metrics', late.signal)
       const reading = readingOf(text, this.#clock.now())
@@ -80,8 +79,6 @@ export class MemberStatusProbe {
     } catch {
       // A proxy may pass only gRPC. The member's card works without metrics.
       this.rates = undefined
-    } finally {
-      timer.cancel()
     }
   }
 

@@ -1,4 +1,10 @@
-import { decodeJson, encodeJson, NetworkError, type StoreIdentity } from '../../../base/index.ts'
+import {
+  decodeJson,
+  encodeJson,
+  NetworkError,
+  type StoreIdentity,
+  timeLimit,
+} from '../../../base/index.ts'
 import { askCluster } from '../../raft/transport/index.ts'
 import type { MemberDeps } from '../options.ts'
 import type { IdProposal, IdVote } from './agreement.ts'
@@ -37,8 +43,7 @@ export async function askIdentity(
   urls: readonly string[],
   question: IdentityQuestion,
 ): Promise<IdentityAnswer | 'olderRelease' | undefined> {
-  const limit = new AbortController()
-  const timer = clock.after(ANSWER_MS, () => limit.abort())
+  using limit = timeLimit(clock, ANSWER_MS)
   try {
     const body = encodeJson(question)
     const reply = await askCluster(network, urls, 'transport/identity', body, limit.signal)
@@ -46,7 +51,5 @@ export async function askIdentity(
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
     return error.peerCode === 'malformed' ? 'olderRelease' : undefined
-  } finally {
-    timer.cancel()
   }
 }

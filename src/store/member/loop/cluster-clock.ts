@@ -1,4 +1,4 @@
-import { decodeJson, EMPTY_BYTES, encodeJson, type Clock } from '../../../base/index.ts'
+import { decodeJson, EMPTY_BYTES, encodeJson, type Clock, timeLimit } from '../../../base/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
 
 /** The call by which a member asks a peer for its wall clock. */
@@ -113,8 +113,7 @@ export class ClusterClock {
 
   async #ask(peer: bigint, reading: PeerClockReading): Promise<void> {
     const askedAt = this.#clock.now()
-    const limit = new AbortController()
-    const timer = this.#clock.after(ANSWER_MS, () => limit.abort())
+    using limit = timeLimit(this.#clock, ANSWER_MS)
     try {
       const answer = await this.#transport.call(peer, CLOCK_CALL, EMPTY_BYTES, limit.signal)
       const time = decodeJson(answer)?.['time']
@@ -124,8 +123,6 @@ export class ClusterClock {
     } catch {
       // The last answer still counts.
       this.#askAgainSoon()
-    } finally {
-      timer.cancel()
     }
   }
 

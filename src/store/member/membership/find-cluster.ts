@@ -1,5 +1,11 @@
 import type { StateMachine } from '../../state/apply/index.ts'
-import { NetworkError, parseRecord, sleep, type StoreIdentity } from '../../../base/index.ts'
+import {
+  NetworkError,
+  parseRecord,
+  sleep,
+  type StoreIdentity,
+  timeLimit,
+} from '../../../base/index.ts'
 import { codec, type MemberListResponse } from '../../../proto/index.ts'
 import { askCluster, isSameIdentity } from '../../raft/transport/index.ts'
 import { identityOf, type DataDirIdentity } from '../disk/data-dir.ts'
@@ -51,8 +57,7 @@ export async function findCluster(
   own?: DataDirIdentity,
 ): Promise<FoundCluster | undefined> {
   const question = questionCodec.encode({ linearizable })
-  const limit = new AbortController()
-  const timer = clock.after(limitMs, () => limit.abort())
+  using limit = timeLimit(clock, limitMs)
   const ask = async (url: string): Promise<FoundCluster> => {
     for (;;) {
       try {
@@ -77,7 +82,6 @@ export async function findCluster(
     if (fault !== undefined) throw fault
     return undefined
   } finally {
-    timer.cancel()
     limit.abort()
   }
 }

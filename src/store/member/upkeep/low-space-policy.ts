@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, sleep } from '../../../base/index.ts'
+import { EMPTY_BYTES, sleep, timeLimit } from '../../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import { devicesOf, DiskSpace } from '../disk/disk-space.ts'
 import { LIMITS } from '../limits.ts'
@@ -85,15 +85,12 @@ export class LowSpacePolicy {
   /** Whether a peer has room. For one that is slow, its last answer holds. */
   async #ask(peer: bigint): Promise<boolean> {
     const { deps, options, transport } = this.#context
-    const limit = new AbortController()
-    const timer = deps.clock.after(options.electionMs, () => limit.abort())
+    using limit = timeLimit(deps.clock, options.electionMs)
     try {
       const [hasRoom] = await transport.call(peer, HAS_ROOM, EMPTY_BYTES, limit.signal)
       return this.#note(peer, hasRoom === 1)
     } catch {
       return limit.signal.aborted ? this.#withRoom.has(peer) : this.#note(peer, false)
-    } finally {
-      timer.cancel()
     }
   }
 

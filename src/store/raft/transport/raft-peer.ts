@@ -6,6 +6,7 @@ import {
   type RaftPeerLink,
   type RaftPeerFrameSender,
   type Timer,
+  timeLimit,
 } from '../../../base/index.ts'
 import { urlsText } from './introduction.ts'
 import { farewellMs, probeIntervalMs, redialMs, strangerProbeMs } from './limits.ts'
@@ -145,15 +146,13 @@ export class RaftPeer {
   /** Tries briefly to tell the peer that it was removed, then closes the link. */
   async dismiss(farewell: Uint8Array): Promise<void> {
     this.#stopProbing()
-    const limit = new AbortController()
-    const timer = this.#host.clock.after(farewellMs, () => limit.abort())
+    using limit = timeLimit(this.#host.clock, farewellMs)
     try {
       await this.#link.call(farewellMethod, farewell, limit.signal)
     } catch (error) {
       // The peer then learns of its removal from the first reply that it gets.
       if (!(error instanceof NetworkError)) throw error
     } finally {
-      timer.cancel()
       this.#link.close()
     }
   }

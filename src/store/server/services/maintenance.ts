@@ -1,4 +1,4 @@
-import { DISK_DAMAGED, TWO_STORES } from '../../../base/index.ts'
+import { DISK_DAMAGED, TWO_STORES, timeLimit } from '../../../base/index.ts'
 import { describeForeign, type Member } from '../../member/index.ts'
 import {
   AlarmAction,
@@ -63,13 +63,8 @@ export function createMaintenanceService(
     },
 
     MoveLeader: async ({ targetID }, { signal }) => {
-      const limit = new AbortController()
-      const timer = clock.after(REQUEST_MS + 2 * electionMs, () => limit.abort())
-      try {
-        await member.moveLeader(targetID, AbortSignal.any([signal, limit.signal]))
-      } finally {
-        timer.cancel()
-      }
+      using limit = timeLimit(clock, REQUEST_MS + 2 * electionMs)
+      await member.moveLeader(targetID, AbortSignal.any([signal, limit.signal]))
       return {}
     },
 
