@@ -102,8 +102,12 @@ export class RunningMember implements Member {
       leaderCalls,
       keeper: this.#keeper,
     })
-    this.peerCalls = new PeerCalls(context.transport, context.options.laterPeerCalls)
-    this.peerCalls.serve(CLOCK_CALL, () => replication.clusterClock.answer())
+    this.peerCalls = new PeerCalls(
+      context.transport,
+      context.deps.clock,
+      context.options.laterPeerCalls,
+    )
+    this.peerCalls.serve(CLOCK_CALL, () => ({ time: context.deps.clock.wallTime() }))
     serveWideTxns(this.peerCalls)
     this.#loadReports = new LoadReporter(context, this, replication, this.peerCalls)
     this.#floodBrake = new FloodBrake(context, replication, this.peerCalls, this.load.mix)

@@ -1,13 +1,6 @@
 import { join } from 'node:path'
-import {
-  bytesToLatin1,
-  encodeJson,
-  errorText,
-  NetworkError,
-  retry,
-  sleep,
-} from '../../base/index.ts'
-import { DataDirError, isUnknownCall, markMoved } from '../member/index.ts'
+import { errorText, NetworkError, retry, sleep } from '../../base/index.ts'
+import { DataDirError, isUnknownCall, markMoved, type PeerCall } from '../member/index.ts'
 import { realClock } from '../../os/index.ts'
 import { isEmpty } from '../state/apply/index.ts'
 import { serveJson } from '../../rpc/json-socket/index.ts'
@@ -31,6 +24,7 @@ import { CutOverProofValidity } from './cut-over-proof-validity.ts'
 import type { HealthFinding } from '../../base/health/finding.ts'
 import { findingText } from '../../base/health/finding.ts'
 
+const CALL: PeerCall<EtcdMovePeerRequest, object> = { name: MOVE_CALL }
 const ANSWER_MS = 2000
 /** How often a member looks at the phase and at its role. Clients wait during a cut-over. */
 const LOOK_MS = { following: 50, cuttingOver: 5 }
@@ -70,11 +64,7 @@ export class EtcdMoveService {
     const service = new EtcdMoveService(host, signal)
     service.#checkEmpty()
     await removeDownloads(host.folder)
-    host.member.peerCalls.serve(MOVE_CALL, async (body) => {
-      return encodeJson(
-        await service.#answer(JSON.parse(bytesToLatin1(body)) as EtcdMovePeerRequest),
-      )
-    })
+    host.member.peerCalls.serve(CALL, (question) => service.#answer(question))
     service.#socket = await serveJson(join(host.folder, MOVE_SOCKET), (request) => {
       const asked = request as
         EtcdMoveCommandRequest | { readonly type: 'members' } | { readonly type: 'check' }
@@ -275,8 +265,7 @@ export class EtcdMoveService {
     const { identity, peerCalls } = this.#host.member
     if (id === identity.id) return (await this.#answer(question)) as Answer
     const signal = AbortSignal.timeout(timeoutMs)
-    const reply = await peerCalls.ask(id, MOVE_CALL, encodeJson(question), signal)
-    return JSON.parse(bytesToLatin1(reply)) as Answer
+    return (await peerCalls.ask(id, CALL, question, signal)) as Answer
   }
 
   /** Each answer of the leader renews this member's trust, in case it becomes the next leader. */

@@ -12,7 +12,7 @@ export interface Measurement {
 /** Formats a measurement as a table. */
 export function showTable({ name, columns, rows }: Measurement): string {
   const table: string[][] = [[...columns]]
-  table.push(...rows.map((row) => [...row]))
+  table.push(...rows.map((row) => row.map(String)))
   return `${name}\n${tableLines(table, { rules: 'rows' }).join('\n')}`
 }
 

@@ -18,7 +18,7 @@ export function showPaired(sides: readonly Contender[], result: PairedResult): s
       pair.against,
       show(pair.metric, pair.ours),
       show(pair.metric, pair.theirs),
-      pair.rounds.length,
+      String(pair.rounds.length),
       pair.ratio.toFixed(2),
       pair.interval?.map((bound) => bound.toFixed(2)).join(' to ') ?? 'needs two rounds',
       verdictOf(pair),

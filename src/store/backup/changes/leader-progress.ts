@@ -1,9 +1,8 @@
 // What a leader tells the other members of its saving, so that any of them can go on with it.
-import { decodeJson, EMPTY_BYTES, encodeJson, type Clock } from '../../../base/index.ts'
-import { askInTime, isUnknownCall, type RunningMember } from '../../member/index.ts'
+import { isUnknownCall, type PeerCall, type RunningMember } from '../../member/index.ts'
 import type { NamedPosition } from './position.ts'
 
-const PROGRESS_CALL = 'backup-progress'
+const PROGRESS_CALL: PeerCall<void, LeaderProgress> = { name: 'backup-progress' }
 
 /** How far a leader has saved. */
 export interface LeaderProgress {
@@ -18,21 +17,17 @@ export function serveProgress(
   { peerCalls }: Pick<RunningMember, 'peerCalls'>,
   read: () => LeaderProgress,
 ): void {
-  peerCalls.serve(PROGRESS_CALL, async () => encodeJson(read()))
+  peerCalls.serve(PROGRESS_CALL, read)
 }
 
 /** Undefined if no other member leads, or the leader does not answer. */
 export async function askProgress(
   member: Pick<RunningMember, 'identity' | 'leader' | 'peerCalls' | 'store'>,
-  clock: Clock,
 ): Promise<LeaderProgress | undefined> {
   const leader = member.leader()
   if (leader === 0n || leader === member.identity.id) return undefined
   try {
-    const answer = await askInTime(clock, (signal) => {
-      return member.peerCalls.ask(leader, PROGRESS_CALL, EMPTY_BYTES, signal)
-    })
-    return decodeJson(answer) as LeaderProgress | undefined
+    return await member.peerCalls.ask(leader, PROGRESS_CALL, undefined)
   } catch (error) {
     // A leader that saves no changes needs no history.
     return isUnknownCall(error) ? { heldRevision: member.store.revision } : undefined

@@ -137,9 +137,7 @@ export class ChangeSaver {
   async follow(signal: AbortSignal): Promise<void> {
     const { clock, member } = this.#parts
     while (!signal.aborted && !this.#isFinishing) {
-      const progress = await unlessAborted(askProgress(member, clock), signal).catch(
-        () => undefined,
-      )
+      const progress = await unlessAborted(askProgress(member), signal).catch(() => undefined)
       if (progress !== undefined) this.#saved = progress.saved
       this.#advanceHold(progress?.heldRevision)
       const pauseMs = this.#heldRevision() < member.store.compactRevision ? HURRIED_ASK_MS : ASK_MS

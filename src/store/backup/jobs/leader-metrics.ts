@@ -1,9 +1,9 @@
-import { decodeJson, EMPTY_BYTES, encodeJson, sleep } from '../../../base/index.ts'
-import { askInTime, type RunningMember } from '../../member/index.ts'
+import { sleep } from '../../../base/index.ts'
+import type { PeerCall, RunningMember } from '../../member/index.ts'
 import { realClock } from '../../../os/index.ts'
 import type { BackupMetrics } from '../../server/http/index.ts'
 
-const CALL = 'backup-metrics'
+const CALL: PeerCall<void, BackupMetrics> = { name: 'backup-metrics' }
 const ASK_MS = 2000
 
 /**
@@ -16,18 +16,15 @@ export function withLeaderMetrics(
   signal: AbortSignal,
 ): () => BackupMetrics {
   const { identity, peerCalls } = member
-  peerCalls.serve(CALL, async () => encodeJson(own()))
+  peerCalls.serve(CALL, own)
   let ofLeader: BackupMetrics | undefined
   const follow = async (): Promise<never> => {
     for (;;) {
       const leader = member.leader()
-      const answer =
-        leader === 0n || leader === identity.id
-          ? undefined
-          : await askInTime(realClock, (limit) =>
-              peerCalls.ask(leader, CALL, EMPTY_BYTES, limit),
-            ).catch(() => undefined)
-      ofLeader = answer && (decodeJson(answer) as BackupMetrics | undefined)
+      const follows = leader !== 0n && leader !== identity.id
+      ofLeader = follows
+        ? await peerCalls.ask(leader, CALL, undefined).catch(() => undefined)
+        : undefined
       await sleep(realClock, ASK_MS, signal)
     }
   }

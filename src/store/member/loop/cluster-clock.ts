@@ -1,8 +1,9 @@
-import { decodeJson, EMPTY_BYTES, encodeJson, type Clock, timeLimit } from '../../../base/index.ts'
+import { type Clock, timeLimit } from '../../../base/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
+import { askPeer, type PeerCall } from './peer-calls.ts'
 
 /** The call by which a member asks a peer for its wall clock. */
-export const CLOCK_CALL = 'member/clock'
+export const CLOCK_CALL: PeerCall<void, { readonly time: number }> = { name: 'member/clock' }
 
 const ASK_EVERY_MS = 30_000
 /** After a peer has not answered in time. */
@@ -78,11 +79,6 @@ export class ClusterClock {
     return this.now()
   }
 
-  /** The answer to {@link CLOCK_CALL}. */
-  async answer(): Promise<Uint8Array> {
-    return encodeJson({ time: this.#clock.wallTime() })
-  }
-
   /** Called at each tick of Raft. */
   ticked(): void {
     this.now()
@@ -115,8 +111,7 @@ export class ClusterClock {
     const askedAt = this.#clock.now()
     using limit = timeLimit(this.#clock, ANSWER_MS)
     try {
-      const answer = await this.#transport.call(peer, CLOCK_CALL, EMPTY_BYTES, limit.signal)
-      const time = decodeJson(answer)?.['time']
+      const { time } = await askPeer(this.#transport, peer, CLOCK_CALL, undefined, limit.signal)
       const answeredAt = this.#clock.now()
       if (typeof time !== 'number' || answeredAt - askedAt > ANSWER_MS) this.#askAgainSoon()
       else reading.offset = time - (askedAt + answeredAt) / 2

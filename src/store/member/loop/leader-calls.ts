@@ -1,4 +1,4 @@
-import { NetworkError, sleep, type Clock } from '../../../base/index.ts'
+import { NetworkError, sleep, type Clock, KeelsonError } from '../../../base/index.ts'
 import type { Codec, Encodable } from '../../../proto/index.ts'
 import { NOBODY } from '../../raft/core/index.ts'
 import type { PeerTransport } from '../../raft/transport/index.ts'
@@ -70,7 +70,8 @@ export class LeaderCalls {
   /** Answers a peer that believes this member is the leader. */
   async answer(name: string, body: Uint8Array): Promise<Uint8Array> {
     const answer = this.#answers.get(name)
-    if (answer === undefined) throw new MemberError('notLeader', `there is no call named ${name}`)
+    if (answer === undefined)
+      throw new KeelsonError('unknownCall', `there is no call named ${name}`)
     return answer(body)
   }
 

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, Later } from '../../../base/index.ts'
+import { Later } from '../../../base/index.ts'
 import type { Init, TxnRequest } from '../../../proto/index.ts'
 import type { ApplyReply } from '../../state/apply/index.ts'
 import { MvccError } from '../../state/mvcc/index.ts'
@@ -46,5 +46,5 @@ export function proposeWide(
 
 /** A member of 0.6.0 sets the mark only if all its peers answer this call. */
 export function serveWideTxns(peerCalls: PeerCalls): void {
-  peerCalls.serve('member/wide-txns', async () => EMPTY_BYTES)
+  peerCalls.serve({ name: 'member/wide-txns' }, () => {})
 }

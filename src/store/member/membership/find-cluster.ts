@@ -1,11 +1,5 @@
 import type { StateMachine } from '../../state/apply/index.ts'
-import {
-  NetworkError,
-  parseRecord,
-  sleep,
-  type StoreIdentity,
-  timeLimit,
-} from '../../../base/index.ts'
+import { NetworkError, parseRecord, sleep, type StoreIdentity } from '../../../base/index.ts'
 import { codec, type MemberListResponse } from '../../../proto/index.ts'
 import { askCluster, isSameIdentity } from '../../raft/transport/index.ts'
 import { identityOf, type DataDirIdentity } from '../disk/data-dir.ts'
@@ -57,7 +51,8 @@ export async function findCluster(
   own?: DataDirIdentity,
 ): Promise<FoundCluster | undefined> {
   const question = questionCodec.encode({ linearizable })
-  using limit = timeLimit(clock, limitMs)
+  const limit = new AbortController()
+  const timer = clock.after(limitMs, () => limit.abort())
   const ask = async (url: string): Promise<FoundCluster> => {
     for (;;) {
       try {
@@ -82,6 +77,7 @@ export async function findCluster(
     if (fault !== undefined) throw fault
     return undefined
   } finally {
+    timer.cancel()
     limit.abort()
   }
 }

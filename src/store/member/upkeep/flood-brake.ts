@@ -1,10 +1,9 @@
-import { EMPTY_BYTES } from '../../../base/index.ts'
 import type { MemberContext } from '../context.ts'
 import type { ClientMix } from '../load/client-mix.ts'
-import { askInTime, type PeerCalls } from '../loop/peer-calls.ts'
+import type { PeerCall, PeerCalls } from '../loop/peer-calls.ts'
 import type { Replication } from '../loop/replication.ts'
 
-const PAUSE_CALL = 'load/pause'
+const PAUSE_CALL: PeerCall<void, void> = { name: 'load/pause' }
 /** A member lags once a committed entry has waited this long to be applied. */
 const LAG_MS = 100
 /** After a pause, a flood runs for as long again, so that no member can stop it. */
@@ -35,10 +34,7 @@ export class FloodBrake {
     this.#replication = replication
     this.#peerCalls = peerCalls
     this.#mix = mix
-    peerCalls.serve(PAUSE_CALL, async () => {
-      this.#pause()
-      return EMPTY_BYTES
-    })
+    peerCalls.serve(PAUSE_CALL, () => this.#pause())
   }
 
   /** Called after each slice of applied entries. */
@@ -56,9 +52,7 @@ export class FloodBrake {
 
   async #ask(peer: bigint): Promise<void> {
     this.#asked.add(peer)
-    await askInTime(this.#context.deps.clock, (signal) =>
-      this.#peerCalls.ask(peer, PAUSE_CALL, EMPTY_BYTES, signal),
-    ).catch(() => {
+    await this.#peerCalls.ask(peer, PAUSE_CALL, undefined).catch(() => {
       // A peer that is down has no flood.
     })
     this.#asked.delete(peer)

@@ -1,15 +1,18 @@
-import { decodeJson, encodeJson, errorText, Fifo } from '../../../base/index.ts'
+import { errorText, Fifo } from '../../../base/index.ts'
 import type { RaftStatus } from '../../raft/core/index.ts'
 import type { Member } from '../api.ts'
 import type { MemberContext } from '../context.ts'
 import { LOAD_HISTORY_MS, LOAD_STEP_MS } from '../load/history.ts'
 import type { DiskReport, MemberLoadAnswer, MemberLoadReport, PeerReport } from '../load/report.ts'
 import { countWatches, laggingWatches } from '../load/watches.ts'
-import { askInTime, type PeerCalls } from '../loop/peer-calls.ts'
+import type { PeerCall, PeerCalls } from '../loop/peer-calls.ts'
 import type { Replication } from '../loop/replication.ts'
 
-const REPORT_CALL = 'load/report'
-const LIGHTEST_CALL = 'load/lightest'
+const REPORT_CALL: PeerCall<{ readonly periodMs: number }, MemberLoadReport> = {
+  name: 'load/report',
+}
+/** JSON turns Infinity into null. */
+const LIGHTEST_CALL: PeerCall<void, { readonly cost: number | null }> = { name: 'load/lightest' }
 /** How long the times of the log's entries are remembered. */
 const LOG_TIMES_MS = 60_000
 
@@ -37,13 +40,8 @@ export class LoadReporter {
     this.#peerCalls = peerCalls
     const { clock } = context.deps
     this.#startedAt = clock.now()
-    peerCalls.serve(REPORT_CALL, async (body) =>
-      encodeJson(this.own(Number(decodeJson(body)?.['periodMs']))),
-    )
-    // JSON turns Infinity into null.
-    peerCalls.serve(LIGHTEST_CALL, async () =>
-      encodeJson({ cost: member.load.mix.lightestCost(clock.now()) }),
-    )
+    peerCalls.serve(REPORT_CALL, ({ periodMs }) => this.own(periodMs))
+    peerCalls.serve(LIGHTEST_CALL, () => ({ cost: member.load.mix.lightestCost(clock.now()) }))
   }
 
   /** Called at each tick of Raft. */
@@ -59,8 +57,8 @@ export class LoadReporter {
   /** See `ClientMix`. A peer that gives no answer has no client to protect. */
   lightestOfPeers(): Promise<number[]> {
     const ask = async ({ id }: { readonly id: bigint }): Promise<number> => {
-      const answer = await this.#ask(id, LIGHTEST_CALL, {}).catch(() => undefined)
-      return Number(answer?.['cost'] ?? Infinity)
+      const answer = await this.#peerCalls.ask(id, LIGHTEST_CALL, undefined).catch(() => undefined)
+      return answer?.cost ?? Infinity
     }
     return Promise.all(this.#context.transport.peers().map(ask))
   }
@@ -70,8 +68,7 @@ export class LoadReporter {
     const answers = this.#member.members().map(async ({ ID: id, name }) => {
       if (id === this.#context.identity.id) return { id, name, report: this.own(periodMs) }
       try {
-        const report: unknown = await this.#ask(id, REPORT_CALL, { periodMs })
-        return { id, name, report: report as MemberLoadReport }
+        return { id, name, report: await this.#peerCalls.ask(id, REPORT_CALL, { periodMs }) }
       } catch (error) {
         return { id, name, error: errorText(error) }
       }
@@ -123,14 +120,5 @@ export class LoadReporter {
         behindMs: Math.min(now - (firstLacked?.at ?? now), LOG_TIMES_MS),
       }
     })
-  }
-
-  async #ask(peer: bigint, call: string, question: object): Promise<Record<string, unknown>> {
-    const body = await askInTime(this.#context.deps.clock, (signal) =>
-      this.#peerCalls.ask(peer, call, encodeJson(question), signal),
-    )
-    const answer = decodeJson(body)
-    if (answer === undefined) throw new Error('its answer cannot be read')
-    return answer
   }
 }

@@ -1,4 +1,4 @@
-import { assert, concatBytes, latin1ToBytes } from '../../../base/index.ts'
+import { assert, concatBytes } from '../../../base/index.ts'
 
 /** SHA-1 of some bytes: 20 bytes. */
 export type Sha1 = (bytes: Uint8Array) => Uint8Array
