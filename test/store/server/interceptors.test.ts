@@ -4,7 +4,7 @@ import { intercept, type InterceptorHooks } from '../../../src/store/server/inte
 /** Calls a Put that answers with its context, through two layers of hooks. */
 async function putThrough(inner: InterceptorHooks['enter'], outer: InterceptorHooks['enter']) {
   const services = { 'etcdserverpb.KV': { Put: (_: unknown, context: object) => context } }
-  const once = intercept(services as never, () => ({ enter: inner }))
+  const once = intercept(services, () => ({ enter: inner }))
   const twice = intercept(once, () => ({ enter: outer })) as typeof services
   return twice['etcdserverpb.KV'].Put({}, {})
 }

@@ -100,8 +100,8 @@ export function runJobChild<Calls>(cluster: ClusterJobParts<Calls>): Promise<nev
     onStop()
     job.then(die, die)
   }
-  return serveParent(
-    { ...cluster.jobs({ signal, perform, abandonable }), ...jobs } as BackupJobCalls,
+  return serveParent<BackupJobCalls>(
+    { ...cluster.jobs({ signal, perform, abandonable }), ...jobs },
     { onStop, onOrphaned },
   )
 }
