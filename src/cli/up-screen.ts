@@ -129,7 +129,11 @@ export function clusterPicture(
   const head = ['member', 'role', 'term', 'revision', 'index', 'clients', 'health and metrics']
   const rows = views.map((view) => {
     const up = view.state === 'serves'
-    const role = up ? (view.leads ? styled('green', 'leader') : 'follower') : styled('red', view.state)
+    const role = up
+      ? view.leads
+        ? styled('green', 'leader')
+        : 'follower'
+      : styled('red', view.state)
     const number = (value: number): string => (up ? String(value) : '-')
     return [
       view.name,

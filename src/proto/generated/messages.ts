@@ -248,7 +248,7 @@ export interface InternalRaftRequest {
   readonly downgradeVersionTest: DowngradeVersionTestRequest | undefined
   /** Keelson's own, with a number far from etcd's. */
   readonly move: MoveRequest | undefined
-  /** Beside a txn: it may read more keys than Keelson 0.4 and older allow. */
+  /** Beside a txn: it may read twice the store's keys on top of the usual limit. */
   readonly wideTxn: EmptyResponse | undefined
   /** Beside any request: the time of this entry and of those after it. */
   readonly time: EntryTime | undefined
