@@ -6,7 +6,7 @@
 
 FROM node:26-slim AS build
 WORKDIR /build
-COPY package.json package-lock.json LICENSE ./
+COPY package.json package-lock.json tsconfig.base.json LICENSE ./
 COPY cluster-scripts cluster-scripts
 COPY proto proto
 COPY src src

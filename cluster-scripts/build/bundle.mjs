@@ -1,13 +1,18 @@
-// Bundles the program into a few files in `dist/bundle`, each with a V8 code cache.
-// `src/cli/bundle.ts` loads them. Bundles the console's page too.
+// Builds dist/: the modules, the console's page, and the program as a few files in `dist/bundle`,
+// each with a V8 code cache. `src/cli/bundle.ts` loads those.
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, utimes, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { rolldown } from 'rolldown'
-import { codeCacheOf } from '../../dist/src/cli/bundle.js'
-import { packDocuments } from '../../dist/src/kube/apiserver/openapi/built-in-documents.js'
 import { bundleConsole } from './bundle-console.mjs'
+import { writeModules } from './modules.mjs'
+
+const begun = new Date()
+writeModules()
+const { codeCacheOf } = await import('../../dist/src/cli/bundle.js')
+const { packDocuments } =
+  await import('../../dist/src/kube/apiserver/openapi/built-in-documents.js')
 
 const dist = fileURLToPath(new URL('../../dist/', import.meta.url))
 const folder = `${dist}bundle/`
@@ -125,7 +130,6 @@ async function deleteOld(kept, now) {
   }
 }
 
-const begun = new Date()
 await mkdir(folder, { recursive: true })
 const [files] = await Promise.all([bundle(), bundleConsole()])
 // Several at once, because each file waits for a sync.
@@ -135,5 +139,5 @@ const writeRest = async () => {
 }
 await Promise.all(Array.from({ length: WRITES_IN_FLIGHT }, writeRest))
 await deleteOld(new Set(['entry', ...files.map((file) => file.fileName)]), begun.getTime())
-// Written last, because it activates the bundle. Its mtime is when the modules were read.
+// Written last, because it activates the bundle. Its mtime is when the source was read.
 await writeWhole(entry, files.find((file) => file.isEntry).fileName, begun)

@@ -1,10 +1,10 @@
-// Prepares a checkout: installs missing packages, compiles and bundles. Progress goes to stderr, so
-// that stdout belongs to the command that runs next.
+// Prepares a checkout, so that an npm script works in a fresh clone: installs missing packages, and
+// builds dist/ if the source has changed. It checks no types. Progress goes to stderr, so that
+// stdout belongs to the command that runs next.
 //
-//   setup.mjs          source and tests, type-checked
-//   setup.mjs source   the source alone, type-checked and with declarations: what the package holds
-//   setup.mjs run      only what running needs; a fresh clone gets no test tools and no type check
-//   setup.mjs edited   only the files that were edited since the last build, with no type check
+//   setup.mjs           for tests and tools
+//   setup.mjs run       only what running needs; a fresh clone gets no test tools
+//   setup.mjs package   with current declarations: what the package holds
 //
 // With --warm it also warms the code caches, for which it runs a cluster for a moment.
 import { spawnSync } from 'node:child_process'
@@ -20,23 +20,14 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import {
-  deleteOutputsOf,
-  editedFiles,
-  forgetBuildsOf,
-  removedFiles,
-  writeProjectOf,
-} from './edited-files.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-/** The devDependencies that compile and bundle, and those that the console's page is built from. */
-const FOR_BUILDING =
-  /^(rolldown|typescript|preact|uplot|diff|@(preact|xterm|codemirror|lezer)\/.*)$/
+/** The devDependencies that build, and those that the console's page is built from. */
+const FOR_BUILDING = /^(rolldown|preact|uplot|@(preact|xterm|codemirror|lezer)\/.*)$/
 /** Names the code cache of the entry that was last warmed. */
 const WARMED = 'dist/warmed'
 const TSC = `${root}node_modules/typescript/bin/tsc`
-const TRANSPILE_INFO = 'transpile.tsbuildinfo'
 
 function fail(message, status = 1) {
   process.stderr.write(`${message}\n`)
@@ -76,7 +67,10 @@ function npmCi(folder) {
   run('installing packages', 'npm', ['ci', '--ignore-scripts', ...here, ...quiet])
 }
 
-/** npm cannot select devDependencies, so this installs from a manifest that lists fewer. */
+/**
+ * npm cannot select devDependencies, so this installs from a manifest that lists fewer. That takes
+ * a first `npm run up` RUNCOST s of CPU instead of 39 s, and RUNMB MB instead of 457 MB.
+ */
 function installForRunning() {
   const staging = `${root}.cache/install`
   const manifest = readJson('package.json')
@@ -91,31 +85,6 @@ function installForRunning() {
   rmSync(staging, { recursive: true })
 }
 
-function compile(...projects) {
-  // Transpiling and building write the same files, so each invalidates the other's record of them.
-  const isTranspiling = projects.includes('tsconfig.transpile.json')
-  mkdirSync(`${root}dist/build`, { recursive: true })
-  for (const name of readdirSync(`${root}dist/build`)) {
-    if ((name === TRANSPILE_INFO) !== isTranspiling) rmSync(`${root}dist/build/${name}`)
-  }
-  run('building', process.execPath, [TSC, '-b', ...projects])
-}
-
-function compileEdited() {
-  const edited = editedFiles(root)
-  const files = [...edited, ...removedFiles(root)]
-  forgetBuildsOf(root, files)
-  deleteOutputsOf(root, files)
-  // A bundle counts as outdated if any record in this folder is newer.
-  if (files.some((file) => file.startsWith('src/'))) writeFileSync(`${root}dist/build/edited`, '')
-  if (edited.length === 0) return
-  // After a syntax error the compiler writes its guess, which the next run must not take for current.
-  const deleteGuesses = () => deleteOutputsOf(root, edited)
-  process.once('exit', deleteGuesses)
-  run('compiling the edited files', process.execPath, [TSC, '-p', writeProjectOf(root, edited)])
-  process.off('exit', deleteGuesses)
-}
-
 const changedAt = (path) => statSync(root + path, { throwIfNoEntry: false })?.mtimeMs ?? 0
 
 /** The code cache of the bundle's entry. Each version of Node needs code caches of its own. */
@@ -124,17 +93,17 @@ async function entryCache() {
   return codeCacheOf(`dist/bundle/${readFileSync(`${root}dist/bundle/entry`, 'utf8')}`)
 }
 
-async function bundle() {
-  const { isBundled } = await import('../../dist/src/cli/bundle.js')
-  const styles = 'src/console/page/styles/'
-  const sheets = readdirSync(root + styles).map((name) => styles + name)
-  // The bundle contains packages and style sheets too, which the compiler does not see.
-  const inputs = ['node_modules/.package-lock.json', ...sheets]
-  const isCurrent =
-    isBundled() &&
-    existsSync(root + (await entryCache())) &&
-    inputs.every((path) => changedAt(path) < changedAt('dist/bundle/entry'))
-  if (!isCurrent) run('bundling', process.execPath, [`${root}cluster-scripts/build/bundle.mjs`])
+async function isBuilt() {
+  const builtAt = changedAt('dist/bundle/entry')
+  // A file that is moved into place gets only a new ctime, and a deletion changes its folder's.
+  const isOlder = (path) => statSync(root + path).ctimeMs < builtAt
+  const isUnchanged = (folder) =>
+    ['', ...readdirSync(root + folder, { recursive: true })].every((name) => isOlder(folder + name))
+  return (
+    changedAt('node_modules/.package-lock.json') < builtAt &&
+    ['src/', 'cluster-scripts/build/'].every(isUnchanged) &&
+    existsSync(root + (await entryCache()))
+  )
 }
 
 async function warm() {
@@ -156,21 +125,21 @@ if (Number.parseInt(process.versions.node) < 26) {
 }
 const args = process.argv.slice(2)
 const [goal = 'all'] = args.filter((arg) => arg !== '--warm')
-if (!['all', 'source', 'run', 'edited'].includes(goal))
-  fail('usage: setup.mjs [source | run | edited] [--warm]', 2)
+if (!['all', 'run', 'package'].includes(goal)) fail('usage: setup.mjs [run | package] [--warm]', 2)
 
-const hasAllPackages = isInstalled(true)
 // `npx keelson` in a clone runs the prepare script. It must not replace the packages of a cluster
 // that `npm run up` has started.
-const isForRunning = goal === 'run' || (goal === 'source' && process.env.npm_command === 'exec')
-if (isForRunning && !hasAllPackages) {
+const isForRunning = goal === 'run' || (goal === 'package' && process.env.npm_command === 'exec')
+if (isForRunning) {
   if (!isInstalled(false)) installForRunning()
-  compile('tsconfig.transpile.json')
-} else if (goal === 'edited' && hasAllPackages && existsSync(`${root}dist/test`)) {
-  compileEdited()
 } else {
-  if (!hasAllPackages) npmCi(root)
-  compile(...(goal === 'all' || goal === 'edited' ? ['.'] : ['src', 'src/console/page']))
+  if (!isInstalled(true)) npmCi(root)
+  // Some tests compile a user's program. `npm run build` and the gate renew the declarations.
+  if (goal === 'package' || !existsSync(`${root}dist/src/client/index.d.ts`)) {
+    run('writing declarations', process.execPath, [TSC, '--build', '--noCheck', 'src'])
+  }
 }
-await bundle()
+if (!(await isBuilt())) {
+  run('building', process.execPath, [`${root}cluster-scripts/build/bundle.mjs`])
+}
 if (args.includes('--warm')) await warm()

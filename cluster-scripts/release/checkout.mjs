@@ -1,17 +1,15 @@
 // What a release takes from the built checkout.
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 export const { version, license } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 
-/** dist/ keeps the output of deleted sources, so this starts from the sources. */
+/** The modules that run. The console's page is bundled, and the generators need devDependencies. */
 export function modules() {
-  return readdirSync(join(root, 'src'), { recursive: true })
-    .filter((file) => /(?<!\.d)\.ts$/.test(file))
-    .filter((file) => !/\/generator\/|^console\/page\/|^verify\/bench\//.test(file))
-    .map((file) => `dist/src/${file.replace(/ts$/, 'js')}`)
+  const exclude = ['**/generator', 'dist/src/console/page']
+  return globSync('dist/src/**/*.js', { cwd: root, exclude })
 }
 
 /** dist/bundle keeps the chunks of earlier builds, so this starts from the entry. */

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type * as V8 from 'node:v8'
@@ -14,17 +14,18 @@ type CliBundleFileUrlResolver = (file: string) => string
 
 const dist = fileURLToPath(new URL('../../', import.meta.url))
 const folder = `${dist}bundle/`
+const entry = `${folder}entry`
 
 /** The loaded chunks by file, whose code `cluster-scripts/build/warm-caches.mjs` saves. */
 export const scripts: Map<string, Script> = new Map()
 
 /**
  * Loads the bundled program, which `cluster-scripts/build/bundle.mjs` builds. Loading hundreds of
- * modules instead would take several times as long as a typical command runs. Returns undefined if
- * there is no current bundle.
+ * modules instead would take several times as long as a typical command runs. Returns undefined in
+ * src/, which has no bundle beside it, so `node src/cli/main.ts` runs the source.
  */
 export function loadBundle(): typeof Program | undefined {
-  if (!isBundled()) return undefined
+  if (!existsSync(entry)) return undefined
   const outside = createRequire(folder)
   forgetHeapFlags(outside)
   const loaded = new Map<string, object>()
@@ -39,7 +40,7 @@ export function loadBundle(): typeof Program | undefined {
     load(exports, require, placeOf)
     return exports
   }
-  return require(`./${readFileSync(`${folder}entry`, 'utf8')}`) as typeof Program
+  return require(`./${readFileSync(entry, 'utf8')}`) as typeof Program
 }
 
 /** V8 rejects code caches while a flag is set. The heap has its size by now, and keeps it. */
@@ -66,18 +67,4 @@ const placeOf: CliBundleFileUrlResolver = (file) => pathToFileURL(dist + file).h
  */
 export function codeCacheOf(filename: string): string {
   return `${filename}.${process.versions.v8}-${process.platform}-${process.arch}.code`
-}
-
-/** Whether a bundle exists and no module was compiled after it. */
-export function isBundled(): boolean {
-  if (!existsSync(`${folder}entry`)) return false
-  // An installed package has no build records, so it does not matter that npm resets mtimes.
-  const records = existsSync(`${dist}build`) ? readdirSync(`${dist}build`) : []
-  const bundled = builtAt(`${folder}entry`)
-  return records.every((name) => builtAt(`${dist}build/${name}`) < bundled)
-}
-
-/** The file's mtime, or 0 if it does not exist. */
-function builtAt(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
 }

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { packageFile } from '../base/packages/index.ts'
 
-/** The folder of the .proto files, resolved from `dist/src/proto/`. */
-export const protoFolder: string = fileURLToPath(new URL('../../../proto', import.meta.url))
+/** The folder of the .proto files. */
+export const protoFolder: string = packageFile('proto')
 
 /** The protocols whose codecs are tables. Each has a folder of this name. */
 export type TableCodecProtocol = 'cri' | 'csi' | 'devices'

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 
-const PROGRAM = new URL('./sync-loop.js', import.meta.url)
+const PROGRAM = new URL('./sync-loop.ts', import.meta.url)
 
 /** The worker thread's task. */
 export interface SyncTask {

@@ -2,10 +2,12 @@ import { execFile } from 'node:child_process'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { packageFile } from '../../src/base/packages/index.ts'
 import { SkippedError, type Case } from './case.ts'
 
-const EMBED = new URL('../../src/store/embed/index.js', import.meta.url).href
+const EMBED = pathToFileURL(packageFile('dist/src/store/embed/index.js')).href
 
 /** Prints the milliseconds from the import to the first acknowledged write. */
 const PROGRAM = `

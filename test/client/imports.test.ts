@@ -5,7 +5,7 @@ import { test } from 'tap'
 const PROGRAM = `
 import { registerHooks } from 'node:module'
 registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) })
-await import('keelson')
+await import('./src/client/index.ts')
 `
 
 void test('a program that imports the client loads no server and no other package', async (t) => {
@@ -13,8 +13,8 @@ void test('a program that imports the client loads no server and no other packag
   const files = execFileSync(process.execPath, args, { encoding: 'utf8' })
     .split('\n')
     .filter((url) => url.startsWith('file:'))
-    .map((url) => url.replace(/.*\/dist\/src\//, ''))
-  t.ok(files.includes('client/index.js'))
+    .map((url) => url.replace(/.*\/src\//, ''))
+  t.ok(files.includes('client/index.ts'))
   const allowed = /^(base|client|os\/real|proto|rpc)\//
   const serving = /\/server|listener\/(?!socket-path)|acceptor|grpc-js|\/plain\/|handler/
   t.strictSame(

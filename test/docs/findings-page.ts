@@ -7,7 +7,7 @@ const STORE_TOPICS = Object.keys(STORE_CODES_BY_TOPIC)
 
 const STORE_INTRODUCTION = `# The store's findings
 
-<!-- REWRITE=1 node test/run.mjs docs/findings generates this page. -->
+<!-- REWRITE=1 npm test -- docs/findings generates this page. -->
 
 A finding is the result of one check. This page lists the codes that [\`keelson status\`](commands.md#status) and
 \`keelson move check\` report about the store. Add \`--output json\` to a command to see its codes. Scripts should test the
@@ -19,7 +19,7 @@ A *total* counts problems that other findings describe individually.
 
 const CLUSTER_INTRODUCTION = `# The cluster's findings
 
-<!-- REWRITE=1 node test/run.mjs docs/findings generates this page. -->
+<!-- REWRITE=1 npm test -- docs/findings generates this page. -->
 
 A finding is the result of one check. This page lists the codes of the findings of \`keelson status\`, \`keelson doctor\`,
 \`keelson takeover\` and \`keelson why\`. Add \`--output json\` to a command to see its codes.

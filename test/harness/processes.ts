@@ -3,12 +3,12 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import type { Test } from 'tap'
+import { packageFile } from '../../src/base/packages/index.ts'
 import { Program, type ProgramOptions } from './program.ts'
 
 /** Of the program `keelson`. */
-export const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
+export const MAIN = packageFile('dist/src/cli/main.js')
 
 // What is left to do when the test process ends without its teardowns: a crash, or a signal.
 const lastResorts = new Set<() => void>()

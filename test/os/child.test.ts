@@ -9,7 +9,7 @@ interface Calls {
   hang(): never
 }
 
-const OS = new URL('../../src/os/index.js', import.meta.url).href
+const OS = new URL('../../src/os/index.ts', import.meta.url).href
 
 function start(
   t: Test,

@@ -389,8 +389,8 @@ void test('every entry of id-fields names an existing 64-bit protobuf field', (t
 
 void test('the generated sources are up to date with the .proto files', async (t) => {
   for (const [file, text] of await generatedTexts()) {
-    const path = fileURLToPath(new URL(`../../../src/${file}`, import.meta.url))
-    t.ok(readFileSync(path, 'utf8') === text, `${file}, else: npm run proto`)
+    const path = fileURLToPath(new URL(`../../src/${file}`, import.meta.url))
+    t.ok(readFileSync(path, 'utf8') === text, `${file}, else: node src/proto/generator/generate.ts`)
   }
 })
 

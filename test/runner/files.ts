@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { COMPILE_CACHE } from '../harness/compile-cache.ts'
 import type { Job } from './job.ts'
 import { ALONE, isIn, ON_HOST_NETWORK } from './suites.ts'
 import { fileOf, importsOf } from './tree.ts'
@@ -11,21 +12,18 @@ const TIMEOUT_S = 900
 /** The arguments of `unshare` that run a command in a network which has only loopback. */
 const OWN_NETWORK = ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
-/**
- * Source maps and tap's async hooks help to explain a failure, but cost much CPU time, so a file
- * gets them only with `isDebugging`.
- */
+/** tap's async hooks help to explain a failure, but cost much CPU time. `isDebugging` keeps them. */
 export function fileJobs(names: readonly string[], seed: number, isDebugging: boolean): Job[] {
   const mayIsolate = spawnSync('unshare', [...OWN_NETWORK, 'true']).status === 0
   const withoutHooks = `--require=${resolve('test/no-async-hooks.cjs')}`
-  const node = [process.execPath, isDebugging ? '--enable-source-maps' : withoutHooks]
+  const node = isDebugging ? [process.execPath] : [process.execPath, withoutHooks]
   const strict = process.env['TEST_NO_SKIPS'] === '1' ? 'TEST_NO_SKIPS=1 ' : ''
   return names.map((name) => {
     const usesPorts = usesDefaultPorts(name)
     const isOnHost = isIn(ON_HOST_NETWORK, name)
     const isIsolated = usesPorts && mayIsolate && !isOnHost
-    const argv = [...node, `dist/test/${name}.test.js`]
-    const env: NodeJS.ProcessEnv = { TAP_TIMEOUT: String(TIMEOUT_S), ...process.env }
+    const argv = [...node, fileOf(name)]
+    const env: NodeJS.ProcessEnv = { TAP_TIMEOUT: String(TIMEOUT_S), ...COMPILE_CACHE, ...process.env }
     env['FRESH_SEED'] = String(seed)
     // Node parses extra CAs at each start, which can take 0.2 s. Only a registry may need them.
     if (!isOnHost) delete env['NODE_EXTRA_CA_CERTS']

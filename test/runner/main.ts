@@ -144,7 +144,7 @@ async function main(args: Arguments): Promise<number> {
   return final.some((one) => one.passed > 0) && final.every((one) => one.failed === 0) ? 0 : 1
 }
 
-process.chdir(fileURLToPath(new URL('../../..', import.meta.url)))
+process.chdir(fileURLToPath(new URL('../..', import.meta.url)))
 process.env['PATH'] += `:/usr/sbin:/sbin:${resolve('.cache/bin')}`
 try {
   process.exitCode = await main(readArguments())

@@ -63,7 +63,7 @@ async function runScript(t: Test, script: string, more: Partial<RunOptions> = {}
 }
 
 function runner(...args: readonly string[]) {
-  return spawnSync(process.execPath, ['test/run.mjs', ...args], { encoding: 'utf8' })
+  return spawnSync(process.execPath, ['test/runner/main.ts', ...args], { encoding: 'utf8' })
 }
 
 void test("the test runner's suite lists name only tests and paths that exist", async (t) => {

@@ -9,7 +9,6 @@ const LATEST_SECONDS = 4 * 3600
 
 export const fileOf = (name: string): string => `test/${name}.test.ts`
 
-/** Lists the sources, because dist/ keeps the output of deleted files. */
 export function testNames(): readonly string[] {
   return readdirSync('test', { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.test.ts'))

@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { MUTANTS } from '../../dist/test/verify/mutants/mutants.js'
+import { MUTANTS } from '../../test/verify/mutants/mutants.ts'
 
 /** Several times what the longest step takes on two busy cores. */
 const HANG_MS = 300_000
@@ -11,7 +11,7 @@ const GRACE_MS = 10_000
 /** The exit status of the simulator and of chaos for a run that judged too little. */
 const INCONCLUSIVE = 3
 const SIM = 'dist/src/verify/sim/main.js'
-const MEASURE = 'dist/test/bench/measure/main.js'
+const MEASURE = 'test/bench/measure/main.ts'
 const DAMAGE_PARTS = 64
 const FUZZED = [
   'fuzz-files',
@@ -30,9 +30,9 @@ const KINDS = [
   (seed) => withWords(`${SIM} --cores --from ${seed} --seeds 2000`),
   (seed) => withWords(`dist/src/verify/chaos/main.js --seed ${seed} --seconds 20 --no-open`),
   (seed) => withWords(`${MEASURE} damage --part ${1 + (seed % DAMAGE_PARTS)}/${DAMAGE_PARTS}`),
-  (seed) => withWords(`test/run.mjs ${FUZZED[seed % FUZZED.length]}`, { FUZZ_SEED: `${seed}` }),
+  (seed) => withWords(`test/runner/main.ts ${FUZZED[seed % FUZZED.length]}`, { FUZZ_SEED: `${seed}` }),
   (seed) => ({
-    args: ['dist/test/verify/mutants/main.js', MUTANTS[seed % MUTANTS.length].name],
+    args: ['test/verify/mutants/main.ts', MUTANTS[seed % MUTANTS.length].name],
     env: {},
     // Some mutants need minutes of seeds, and the simulator itself finds a seed that hangs.
     cutAfterMs: 60_000,

@@ -2,8 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t, { test } from 'tap'
 
-// This file runs as dist/test/transcripts/run-transcripts.js.
-const root = fileURLToPath(new URL('../../../test/transcripts/', import.meta.url))
+const root = fileURLToPath(new URL('./', import.meta.url))
 const rewrite = process.env['REWRITE'] === '1'
 
 /** Runs one command of a transcript; answers the lines that it prints. */

@@ -1,4 +1,5 @@
-import { createRequire } from 'node:module'
+import { createRequire, findPackageJSON } from 'node:module'
+import { join } from 'node:path'
 import type * as Ajv from 'ajv'
 import type * as Re2 from 're2js'
 import type * as StringWidth from 'string-width'
@@ -20,4 +21,11 @@ export function loadPackage<Name extends keyof OnDemandPackages>(
   name: Name,
 ): OnDemandPackages[Name] {
   return createRequire(import.meta.url)(name) as OnDemandPackages[Name]
+}
+
+const MANIFEST = findPackageJSON(import.meta.url) as string
+
+/** The path of a file of Keelson's own package, whether this module runs from src/ or dist/src/. */
+export function packageFile(path: string): string {
+  return join(MANIFEST, '..', path)
 }

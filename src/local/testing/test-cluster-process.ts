@@ -1,13 +1,12 @@
 import { rmSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { RpcChildProcess } from '../../os/child/index.ts'
+import { MAIN } from '../../os/program/program-path.ts'
 import {
   TEST_CLUSTER_COMMAND,
   type TestClusterCalls,
   type TempFolderNotice,
 } from './protocol/index.ts'
 
-const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url))
 const STOPPED = 'the cluster was stopped'
 
 /** The child process that holds a cluster. It keeps the test alive only while a call is open. */

@@ -1,7 +1,7 @@
-import { fileURLToPath } from 'node:url'
+import { packageFile } from '../../base/packages/index.ts'
 
 /** The script of the `keelson` command, with which one process starts another. */
-export const MAIN: string = fileURLToPath(new URL('../../cli/main.js', import.meta.url))
+export const MAIN: string = packageFile('dist/src/cli/main.js')
 
 /** The internal `keelson` command that makes sockets in the LAN of `keelson up`. */
 export const SOCKET_MAKER_COMMAND = '__sockets'

@@ -4,7 +4,7 @@ import type { FieldSchema, MethodSchema } from '../schema.ts'
 import { nameOf, type TypeNamesByProtoName } from './type-names.ts'
 
 const header = `// Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// \`npm run proto\` after a change there. Pure folders import this file, so it
+// \`node src/proto/generator/generate.ts\` after a change there. Pure folders import this file, so it
 // imports nothing.
 
 /**

@@ -16,7 +16,7 @@ export function tableTexts(
   part: TableCodecProtocol,
   folder: string,
 ): readonly (readonly [string, string])[] {
-  const head = `// Generated from proto/${part} by \`npm run proto\`. Do not edit.`
+  const head = `// Generated from proto/${part} by \`node src/proto/generator/generate.ts\`. Do not edit.`
   const root = loadRoot(protoFiles(part))
   const messages = collect(root, protobuf.Type).map(describeMessage)
   const enums = collect(root, protobuf.Enum).map(describeEnum)

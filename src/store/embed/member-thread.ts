@@ -1,11 +1,12 @@
 import { Worker, type MessagePort } from 'node:worker_threads'
+import { packageFile } from '../../base/packages/index.ts'
 import { errorText } from '../../base/index.ts'
 import type { GivenSettingTexts } from '../../base/settings/setting.ts'
 import { EmbedError } from './error.ts'
 import type { MemberThreadReport, MemberThreadRequest, MemberThreadSetup } from './messages.ts'
 import type { EmbedLog } from './options.ts'
 
-const SCRIPT = new URL('../../cli/member-thread/main.js', import.meta.url)
+const SCRIPT = packageFile('dist/src/cli/member-thread/main.js')
 
 /** Variables that are meant for the program, and would also act on the member. */
 const PROGRAM_VARIABLES = /^(NODE_OPTIONS|GOFAIL_\w+|FAILPOINTS_HTTP|WATCH_REPORT_DEPENDENCIES)$/

@@ -15,7 +15,7 @@ import { median, type Figures } from '../figures.ts'
 import { KEYS } from '../load/loads.ts'
 import { ratio } from '../marks.ts'
 
-const PROGRAM = fileURLToPath(new URL('./program.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('./program.mjs', import.meta.url))
 const STARTS = 5
 
 interface ClientCase extends Titled {

@@ -5,7 +5,7 @@ import type { Figures } from '../figures.ts'
 import type { RunningCluster } from '../../harness/store/running-cluster.ts'
 
 const PROGRAM = 'etcd-benchmark'
-const BUILT = fileURLToPath(new URL(`../../../../.cache/bin/${PROGRAM}`, import.meta.url))
+const BUILT = fileURLToPath(new URL(`../../../.cache/bin/${PROGRAM}`, import.meta.url))
 
 /** The proportion in etcd's performance guide, which runs `--conns=100 --clients=1000`. */
 export const CLIENTS_PER_CONNECTION = 10

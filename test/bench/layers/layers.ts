@@ -4,7 +4,7 @@ import type { Contender } from '../../harness/store/contender.ts'
 import { GO_CASES } from '../go/cases.ts'
 import type { Case } from '../case.ts'
 
-const SERVER = fileURLToPath(new URL('server.js', import.meta.url))
+const SERVER = fileURLToPath(new URL('server.ts', import.meta.url))
 
 /** What each partial member adds to the one before it. A whole member adds metrics and timers. */
 export const LAYERS = {

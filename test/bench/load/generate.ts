@@ -4,7 +4,7 @@ import type { LoadSpec } from './load-spec.ts'
 import type { LoadFigures } from './tally.ts'
 import { costOfCall, usageOf, type Usage } from '../../harness/usage.ts'
 
-const GENERATOR = fileURLToPath(new URL('./generator.js', import.meta.url))
+const GENERATOR = fileURLToPath(new URL('./generator.ts', import.meta.url))
 
 const NOTHING: Usage = { cpuMs: 0, diskBytes: 0 }
 

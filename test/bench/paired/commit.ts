@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { keelson, type Contender } from '../../harness/store/contender.ts'
 
-const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 /** The hash of the commit that git finds under this name, or undefined if there is none. */
 export function findCommit(name: string): string | undefined {

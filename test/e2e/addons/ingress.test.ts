@@ -21,7 +21,7 @@ import { PROXY_STAND_IN } from './proxy-image.ts'
 
 t.setTimeout(900_000)
 
-const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
+const EXAMPLES = fileURLToPath(new URL('../../../examples/addons/', import.meta.url))
 const TRAEFIK = { name: 'traefik:v3', programs: { traefik: 'traefik' }, entrypoint: ['traefik'] }
 const REQUESTS = 10_000
 const SHOP = { host: 'shop.example.com' }

@@ -26,7 +26,7 @@ import { clusterFor, needsNodes } from '../../harness/nodes.ts'
 import { addressOf } from './load-balancers.ts'
 import { PROXY_STAND_IN } from './proxy-image.ts'
 
-const EXAMPLE = fileURLToPath(new URL('../../../../examples/addons/mesh.yaml', import.meta.url))
+const EXAMPLE = fileURLToPath(new URL('../../../examples/addons/mesh.yaml', import.meta.url))
 const MODE = 'mesh.keelson.io/mode'
 const OPT_OUT = { 'mesh.keelson.io/inject': 'false' }
 const IMAGE: HostBuiltTestImage = {

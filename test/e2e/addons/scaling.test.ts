@@ -8,7 +8,7 @@ import { expectNoRefusals } from '../workloads/refusals.ts'
 import { checkAutoscaling } from './autoscaling.ts'
 import { checkLoadBalancers } from './load-balancers.ts'
 
-const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
+const EXAMPLES = fileURLToPath(new URL('../../../examples/addons/', import.meta.url))
 
 void test(
   'LoadBalancer Services and HorizontalPodAutoscalers work on real nodes',

@@ -15,8 +15,8 @@ import { expectNoRefusals } from '../workloads/refusals.ts'
 import { checkCopies, checkReclaiming, storedOn } from './volumes/copies.ts'
 import { POSTGRES, postgresImage } from './volumes/postgres-image.ts'
 
-const EXAMPLES = fileURLToPath(new URL('../../../../examples/addons/', import.meta.url))
-const SERVER = fileURLToPath(new URL('volumes/serve-driver.js', import.meta.url))
+const EXAMPLES = fileURLToPath(new URL('../../../examples/addons/', import.meta.url))
+const SERVER = fileURLToPath(new URL('volumes/serve-driver.ts', import.meta.url))
 const NODES = ['node-1', 'node-2']
 const HISTORY = 'select count(*) from pgbench_history'
 /** Each transaction of pgbench adds one amount to all four tables. */

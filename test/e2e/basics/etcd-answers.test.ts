@@ -8,7 +8,7 @@ import { freeAddress } from '../../harness/store/address.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 // Etcd's own replies, case by case, from a fresh single member over real gRPC. Against any other
-// fresh server: `node dist/test/e2e/basics/etcd-answers.test.js --endpoint URL [--http URL] [--skip
+// fresh server: `node test/e2e/basics/etcd-answers.test.ts --endpoint URL [--http URL] [--skip
 // ID]` (etcd 3.4 must skip range/bad-sort-target: it panics there).
 
 const { values } = parseArgs({

@@ -9,7 +9,7 @@ import { CASES, title } from '../../bench/index.ts'
 import { markAgainst, putCpu, ratio, reached } from '../../bench/marks.ts'
 import { until } from '../../harness/until.ts'
 
-const MAIN = fileURLToPath(new URL('../../bench/main.js', import.meta.url))
+const MAIN = fileURLToPath(new URL('../../bench/main.ts', import.meta.url))
 
 /** With nothing on PATH there is no etcd to compare with, whatever the machine has. */
 const bench = (...args: readonly string[]) => benchIn({}, ...args)

@@ -12,7 +12,7 @@ import { estimate } from '../../bench/paired/interval.ts'
 import { pairedJson, showPaired } from '../../bench/paired/report.ts'
 import { compareInRounds, type PairedResult, type RunRound } from '../../bench/paired/rounds.ts'
 
-const MAIN = fileURLToPath(new URL('../../bench/main.js', import.meta.url))
+const MAIN = fileURLToPath(new URL('../../bench/main.ts', import.meta.url))
 const bench = (...args: readonly string[]) =>
   spawnSync(process.execPath, [MAIN, ...args], { encoding: 'utf8' })
 

@@ -5,8 +5,8 @@ import { writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { test, type Test } from 'tap'
+import { packageFile } from '../../../src/base/packages/index.ts'
 import { seededRandom } from '../../../src/base/index.ts'
 import {
   FAULT_KINDS,
@@ -263,7 +263,7 @@ test('a one-way peer partition applies whichever member dialed the connection', 
 })
 
 test('the chaos judge command rechecks a saved run, and rejects bad input', async (t) => {
-  const main = fileURLToPath(new URL('../../../src/verify/chaos/main.js', import.meta.url))
+  const main = packageFile('dist/src/verify/chaos/main.js')
   const run = (...args: readonly string[]): { status: number | null; text: string } => {
     const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args])
     return { status, text: `${stdout.toString()}${stderr.toString()}` }

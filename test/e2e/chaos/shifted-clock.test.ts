@@ -2,12 +2,14 @@ import { spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { pathToFileURL } from 'node:url'
 import { test } from 'tap'
+import { packageFile } from '../../../src/base/packages/index.ts'
 import { ChaosCluster } from '../../../src/verify/chaos/chaos-cluster.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 
 const HOUR_MS = 3_600_000
-const CLOCK = new URL('../../../src/verify/chaos/faults/shifted-clock.js', import.meta.url).href
+const CLOCK = pathToFileURL(packageFile('dist/src/verify/chaos/faults/shifted-clock.js')).href
 /** Tells the time of day by both ways to ask for it, and how long it runs. */
 const TELL = `setInterval(() => console.log(JSON.stringify(
   [Date.now(), new Date().getTime(), new Date(5).getTime(), performance.now()])), 20)`

@@ -4,10 +4,10 @@ import { test } from 'tap'
 import type { Patch } from '../../verify/mutants/patch.ts'
 
 function live(patch?: Patch) {
-  const plant = `import { plantPatch } from '${new URL('../../verify/mutants/plant-patch.js', import.meta.url)}'
+  const plant = `import { plantPatch } from '${new URL('../../verify/mutants/plant-patch.ts', import.meta.url)}'
     plantPatch(${JSON.stringify(patch)})`
   const imports = patch ? ['--import', `data:text/javascript,${encodeURIComponent(plant)}`] : []
-  const args = [...imports, 'dist/test/soak/month/main.js', '--days=6', '--day-minutes=5']
+  const args = [...imports, 'test/soak/month/main.ts', '--days=6', '--day-minutes=5']
   const env = { ...process.env, NODE_OPTIONS: '' }
   return spawnSync(process.execPath, args, { encoding: 'utf8', env })
 }

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { test } from 'tap'
+import { packageFile } from '../../../src/base/packages/index.ts'
 import { missingEvidence, verdictOf } from '../../../src/verify/chaos/result.ts'
 import type { OperationRecord } from '../../../src/verify/judge/index.ts'
 
@@ -74,7 +74,7 @@ const result = {
 }
 
 function keelson(...args: readonly string[]): { status: number | null; text: string } {
-  const main = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url))
+  const main = packageFile('dist/src/cli/main.js')
   const { status, stderr, stdout } = spawnSync(process.execPath, [main, 'chaos', ...args])
   return { status, text: `${stdout.toString()}${stderr.toString()}` }
 }

@@ -42,7 +42,7 @@ export function openFilesIn(dir: string): readonly string[] {
 
 /** Checks that a program opens and closes a member `rounds` times, and keeps no thread of it. */
 export async function checkReopening(t: Test, rounds: number, isBusy: boolean): Promise<void> {
-  const script = fileURLToPath(new URL('./reopen-program.js', import.meta.url))
+  const script = fileURLToPath(new URL('./reopen-program.ts', import.meta.url))
   const core = [
     '-c',
     /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0',

@@ -6,7 +6,7 @@ import type { Program } from '../../harness/program.ts'
 import { until } from '../../harness/until.ts'
 import type { HostCommands } from './host-program.ts'
 
-const SCRIPT = fileURLToPath(new URL('./host-program.js', import.meta.url))
+const SCRIPT = fileURLToPath(new URL('./host-program.ts', import.meta.url))
 
 interface HostLaunch {
   readonly env?: NodeJS.ProcessEnv

@@ -12,7 +12,7 @@ import { until } from '../../harness/until.ts'
 import { checkReopening, descriptorsOf, embedIn, memberThreads, NEEDS_PROC } from './embedding.ts'
 import { Host } from './host.ts'
 
-const EMBED = new URL('../../../src/store/embed/index.js', import.meta.url).href
+const EMBED = import.meta.resolve('keelson/embed')
 
 function socketsOf({ program }: Host): readonly string[] {
   return descriptorsOf(program.livePid()).filter((target) => target.startsWith('socket:'))

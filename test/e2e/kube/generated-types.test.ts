@@ -6,7 +6,7 @@ import { objectsTexts } from '../../../src/kube/api/generator/objects-text.ts'
 import { tableTexts } from '../../../src/kube/api/generator/tables.ts'
 import { findProgram } from '../../../src/os/index.ts'
 
-// If these fail, run `npm run generate -- kube VERSION`.
+// If these fail, run `node src/kube/api/generator/main.ts VERSION`.
 
 const skip = findProgram('go') === undefined && 'NOT CHECKED: no go; run .ci/tools'
 

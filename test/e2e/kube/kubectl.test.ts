@@ -8,7 +8,7 @@ import { temporaryDir } from '../../harness/processes.ts'
 
 // What kubectl's users see, of every kubectl there is: those that KUBECTLS names and that on PATH.
 
-const PAGE = new URL('../../../../docs/cluster/reference/kubernetes.md', import.meta.url)
+const PAGE = new URL('../../../docs/cluster/reference/kubernetes.md', import.meta.url)
 const CLAIM = /kubectl 1\.(\d+)[\d., and]+ get kube-apiserver's answers in all (\d+) groups/
 
 async function tryAll(t: Test, { minor, env }: Kubectl): Promise<void> {

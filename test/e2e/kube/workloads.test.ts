@@ -13,7 +13,7 @@ import { startUp } from '../../harness/up.ts'
 // What a user does after `keelson up`, with the real kubectl and Helm.
 
 const KILL_LEADER = fileURLToPath(
-  new URL('../../../../cluster-scripts/kill-leader.sh', import.meta.url),
+  new URL('../../../cluster-scripts/kill-leader.sh', import.meta.url),
 )
 const PATIENCE = '--timeout=150s'
 

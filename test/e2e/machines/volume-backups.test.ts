@@ -12,7 +12,7 @@ import { temporaryDir } from '../../harness/processes.ts'
 import { until } from '../../harness/until.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'
 
-const EXAMPLE = new URL('../../../../examples/addons/postgres.yaml', import.meta.url)
+const EXAMPLE = new URL('../../../examples/addons/postgres.yaml', import.meta.url)
 const DATA = '/var/lib/postgresql'
 const HISTORY = 'select count(*) from pgbench_history'
 /** Each transaction of pgbench adds one amount to all four tables. */

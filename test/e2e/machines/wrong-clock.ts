@@ -2,11 +2,13 @@
 // a preloaded `time` covers OpenSSL, which checks the dates of certificates.
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { packageFile } from '../../../src/base/packages/index.ts'
 import { runProgram } from '../../../src/os/index.ts'
 import type { LanMachine } from '../../../src/local/up/lan/lan-machine.ts'
 import { CLOCK_FILE } from '../../../src/verify/chaos/faults/clock-file.ts'
 
-const SHIFT = new URL('../../../src/verify/chaos/faults/shifted-clock.js', import.meta.url).href
+const SHIFT = pathToFileURL(packageFile('dist/src/verify/chaos/faults/shifted-clock.js')).href
 const TIME = `#include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

@@ -56,7 +56,7 @@ export async function startPod(t: Test, node: Host, confDir: string, name: strin
 }
 
 async function startHost(t: Test): Promise<Omit<Host, 'address'>> {
-  const program = fileURLToPath(new URL('host-process.js', import.meta.url))
+  const program = fileURLToPath(new URL('host-process.ts', import.meta.url))
   const child = spawn('unshare', ['--net', '--mount', process.execPath, program], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   })

@@ -11,7 +11,7 @@ import { openBox } from './run-scenarios.ts'
 import { clusterFor, needsNodes } from '../../harness/nodes.ts'
 import { control } from './set-up.ts'
 
-const EXAMPLES = fileURLToPath(new URL('../../../../examples/', import.meta.url))
+const EXAMPLES = fileURLToPath(new URL('../../../examples/', import.meta.url))
 
 void test(
   'the workload manifests in examples/ run as described',

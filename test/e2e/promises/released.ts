@@ -1,6 +1,6 @@
 import type { Commands } from './read-help.ts'
 
-/** Written by `npm run record -- released`. */
+/** Written by `node test/record.ts released`. */
 export const RELEASED_FILE = 'test/e2e/promises/released.json'
 
 /** The names that one import path exports. */

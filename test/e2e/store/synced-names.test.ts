@@ -96,7 +96,7 @@ test(
   async (t) => {
     const root = realpathSync(temporaryDir(t))
     const source = (path: string) =>
-      JSON.stringify(new URL(`../../../src/${path}`, import.meta.url))
+      JSON.stringify(new URL(`../../../dist/src/${path}`, import.meta.url))
     const script = `
     import { ApiCertificateAuthority } from ${source('kube/pki/api-certificate-authority.js')}
     import { LocalCluster } from ${source('store/process/local-cluster/index.js')}

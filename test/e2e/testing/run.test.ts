@@ -11,7 +11,7 @@ import { until } from '../../harness/until.ts'
 
 // `keelson run`, and what a cluster leaves behind when the process that started it ends.
 
-const TESTING = new URL('../../../src/local/testing/index.js', import.meta.url).href
+const TESTING = import.meta.resolve('keelson/testing')
 const RUN = ['run', '--no-controllers']
 
 /** An environment whose temporary files the test can see. */

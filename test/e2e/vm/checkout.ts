@@ -3,7 +3,7 @@ import { runProgram } from '../../../src/os/index.ts'
 
 /** conda-forge's Node has its libraries beside it, and the Node project's needs libatomic. */
 const GATHER = `mkdir -p "$0/tree" "$0/packages/usr/local/lib" "$0/node/bin" "$0/node/lib"
-cp -a dist node_modules package.json proto "$0/tree"
+cp -a dist node_modules package.json proto src test "$0/tree"
 cp "$1" "$0/node/bin"
 ldd "$1" | awk '$3 ~ /bin\\/\\.\\.\\/lib/ { print $3 }' | xargs -r cp -t "$0/node/lib"
 ldd "$1" | awk '$1 ~ /^libatomic/ { print $3 }' | xargs -r cp -t "$0/packages/usr/local/lib"

@@ -33,7 +33,7 @@ await test(
     await t.resolves(vm.run(PREPARE))
     t.equal(await vm.run('stat -fc %T /sys/fs/cgroup'), 'cgroup2fs')
     // The kernel's log reaches the console, where the progress can be read meanwhile.
-    const script = 'node /mnt/tree/dist/test/e2e/vm/power-cut.js 2>&1 | tee /dev/kmsg'
+    const script = 'node /mnt/tree/test/e2e/vm/power-cut.ts 2>&1 | tee /dev/kmsg'
     const output = await vm.run(script).catch(errorText)
     t.comment(output)
     t.match(output, /traffic is back$/, 'a move, a failover and a power cut')

@@ -12,7 +12,7 @@ import { startUp } from '../../harness/up.ts'
 import { Host } from '../embed/host.ts'
 
 export const QUOTA = 4_000_000
-const USER_PROGRAM = fileURLToPath(new URL('./user-program.js', import.meta.url))
+const USER_PROGRAM = fileURLToPath(new URL('./user-program.ts', import.meta.url))
 const MACHINE = '/var/lib/keelson/machine'
 
 /** A store of one member. */
@@ -75,7 +75,7 @@ async function server(t: Test, flags: readonly string[] = [], variables = {}) {
 }
 
 function shipped(file: string): string {
-  const text = readFileSync(new URL(`../../../../${file}`, import.meta.url), 'utf8')
+  const text = readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8')
   return text.replaceAll(/^#.*/gm, '')
 }
 

@@ -16,7 +16,7 @@ export interface Contender {
   readonly isProfiled?: boolean
 }
 
-const PACKAGE = new URL('../../../../package.json', import.meta.url)
+const PACKAGE = new URL('../../../package.json', import.meta.url)
 
 /** Keelson from this checkout. */
 export function keelson(...flags: readonly string[]): Contender {

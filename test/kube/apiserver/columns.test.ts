@@ -10,7 +10,7 @@ import { ageText } from '../../../src/base/time/age-text.ts'
 
 const NOW = Date.parse('2026-01-01T01:00:00Z')
 /** What Kubernetes 1.37 answers: `group/Kind: column, column type, column +` for `-o wide`. */
-const COLUMNS = new URL('../../../../test/fixtures/columns.txt', import.meta.url)
+const COLUMNS = new URL('../../../test/fixtures/columns.txt', import.meta.url)
 
 test('every built-in kind has the same Table columns as in Kubernetes', (t) => {
   const kinds = new Map(builtInKinds().map((kind) => [`${kind.group}/${kind.kind}`, kind]))

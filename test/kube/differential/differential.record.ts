@@ -1,4 +1,4 @@
-// Records kube-apiserver's answers to the cases: `npm run record -- differential [FILE...]`.
+// Records kube-apiserver's answers to the cases: `node test/record.ts differential [FILE...]`.
 import { setTimeout as wait } from 'node:timers/promises'
 import { Deltas } from './deltas.ts'
 import { MUTATING_POLICY_FLAGS, startOracle } from './oracle.ts'

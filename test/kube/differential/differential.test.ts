@@ -91,7 +91,7 @@ async function replay(server: Server, { name, recording, cases }: LoadedSuite): 
   const failed: string[] = []
   for (const one of cases) {
     const theirs = recorded.get(`${one.title} ${one.hash}`)
-    if (theirs === undefined) throw new Error(`run: npm run record -- differential ${name}`)
+    if (theirs === undefined) throw new Error(`run: node test/record.ts differential ${name}`)
     const ours = await runCase(server, one)
     const differences = firstDifferences(
       theirs.map(withoutLaterChanges),

@@ -35,7 +35,7 @@ export async function loadSuites(words: readonly string[]): Promise<readonly Loa
     .toSorted()
   const suites: LoadedSuite[] = []
   for (const name of names) {
-    const { suite } = (await import(`./cases/${name}.js`)) as { suite?: Suite }
+    const { suite } = (await import(`./cases/${name}.ts`)) as { suite?: Suite }
     if (suite === undefined) continue
     const recording = `${FOLDER}/recorded/${basename(name)}.jsonl`
     if (suites.some((one) => one.recording === recording)) throw new Error(`${name} is not unique`)

@@ -19,7 +19,7 @@ void test(
       machines: 3,
       kinds: ['pauseAgent'],
       hasVolumes: true,
-      preloads: [new URL('plant-volumes.js', import.meta.url).href],
+      preloads: [new URL('plant-volumes.ts', import.meta.url).href],
       dir: temporaryDir(t),
       keep: false,
       signal: new AbortController().signal,

@@ -18,7 +18,7 @@ void test(
       seconds: 25,
       machines: 1,
       kinds: [],
-      preloads: [new URL('plant.js', import.meta.url).href],
+      preloads: [new URL('plant.ts', import.meta.url).href],
       dir: temporaryDir(t),
       keep: false,
       signal: new AbortController().signal,

@@ -4,7 +4,7 @@ import { plantPatch } from '../../verify/mutants/plant-patch.ts'
 
 const PATCHES: readonly Patch[] = [
   // The bundle would not pass through the hooks.
-  { file: 'cli/bundle', find: 'if (!isBundled())', instead: 'if (true)' },
+  { file: 'cli/bundle', find: 'if (!existsSync(entry))', instead: 'if (true)' },
   // A move would delay the failovers, in which alone these bugs show.
   {
     file: 'kube/addons/local-volumes/control/situation',

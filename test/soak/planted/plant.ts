@@ -4,7 +4,7 @@ import { plantPatch } from '../../verify/mutants/plant-patch.ts'
 
 const PATCHES: readonly Patch[] = [
   // The bundle would not pass through the hooks.
-  { file: 'cli/bundle', find: 'if (!isBundled())', instead: 'if (true)' },
+  { file: 'cli/bundle', find: 'if (!existsSync(entry))', instead: 'if (true)' },
   // A pod's object goes long before its containers do.
   { file: 'kube/apiserver/kind-rules/deletions', find: 'grace < 0 ? 1 : grace', instead: '0' },
   {

@@ -17,15 +17,15 @@ t.jobs = 2
 for (const { name, patch, failingStep } of PLANTED_BUGS) {
   void test(`the machines story fails with the planted bug "${name}"`, { skip }, async (t) => {
     const root = temporaryDir(t)
-    for (const path of ['package.json', 'cluster-scripts', 'dist', 'proto', 'src']) {
+    for (const path of ['package.json', 'cluster-scripts', 'proto', 'src', 'test']) {
       cpSync(path, join(root, path), { recursive: true })
     }
     symlinkSync(resolve('node_modules'), join(root, 'node_modules'))
-    const file = join(root, `dist/src/${patch.file}.js`)
+    const file = join(root, `src/${patch.file}.ts`)
     writeFileSync(file, applyPatch(readFileSync(file, 'utf8'), patch))
     await runProgram([process.execPath, join(root, 'cluster-scripts/build/bundle.mjs')])
 
-    const story = startProgram(t, process.execPath, ['dist/test/e2e/stories/machines.test.js'], {
+    const story = startProgram(t, process.execPath, ['test/e2e/stories/machines.test.ts'], {
       cwd: root,
     })
     t.equal((await story.exited).code, 1)

@@ -100,7 +100,7 @@ test("each of the simulator's mutants of the core is planted, and each patch app
       SCOPES.some((each) => each.name === scope),
       scope,
     )
-    t.doesNotThrow(() => applyPatch(readFileSync(`dist/src/${patch.file}.js`, 'utf8'), patch), name)
+    t.doesNotThrow(() => applyPatch(readFileSync(`src/${patch.file}.ts`, 'utf8'), patch), name)
   }
   t.end()
 })

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { Patch } from '../mutants/patch.ts'
 import type { ScopeReport } from './explore-scope.ts'
 
-const PROGRAM = fileURLToPath(new URL('./search-process.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('./search-process.ts', import.meta.url))
 /** Node's default depends on the machine, and may be too small for the largest scope. */
 const HEAP_MB = 4096
 

@@ -1,4 +1,4 @@
-/** One change of the compiled source of `src/`: production code has no trace of it. */
+/** One change of a file of `src/`: production code has no trace of it. */
 export interface Patch {
   /** Under `src/`, without its ending: `store/raft/core/commit`. */
   readonly file: string

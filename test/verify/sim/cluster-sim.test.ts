@@ -33,7 +33,7 @@ test('a cluster simulation with every activity passes, and applies the main rule
 
 test('a cluster simulation gives the same digest for a seed in another process', async (t) => {
   const { digest } = await runClusterSeed(2, drawClusterRun(2))
-  const args = ['dist/src/verify/sim/main.js', '--cluster', '--seed', '2']
+  const args = ['src/verify/sim/main.ts', '--cluster', '--seed', '2']
   const { status, stdout } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   t.equal(status, 0)
   t.match(stdout, `digest ${digest},`)

@@ -33,7 +33,7 @@ const STORMY: MemberSimRunOptions = {
 }
 
 test('a simulated minute of three members and clients replays byte for byte', async (t) => {
-  const worker = new Worker(new URL('./minute.js', import.meta.url), { execArgv: [] })
+  const worker = new Worker(new URL('./minute.ts', import.meta.url), { execArgv: [] })
   const [minutes] = (await once(worker, 'message')) as [readonly Minute[]]
   for (const { tookMs } of minutes) t.comment(`a virtual minute took ${Math.round(tookMs)} ms`)
   const [first, second] = minutes

@@ -1,8 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import type { ServerResponse } from 'node:http'
+import { pathToFileURL } from 'node:url'
+import { packageFile } from '../../../base/packages/index.ts'
 import { HttpRefusal } from './messages.ts'
 
-const FOLDER = new URL('../../../../console/', import.meta.url)
+const FOLDER = pathToFileURL(packageFile('dist/console/'))
 
 /** The build puts a hash of their content into the names of scripts and styles. */
 const HASHED = 'max-age=31536000, immutable'

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs'
 import { copyFile, mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { packageFile } from '../../../base/packages/index.ts'
 import { temporaryPath } from './image-blob-temp-file.ts'
 import { compilePause, pauseVersion } from './pause-program.ts'
 import type { ImageStore } from './image-store.ts'
 
 const REPOSITORY = 'keelson.internal/pause'
 /** A release brings the program as `dist/pause`, so that its hosts need no compiler. */
-const SHIPPED = fileURLToPath(new URL('../../../../pause', import.meta.url))
+const SHIPPED = packageFile('dist/pause')
 
 /** The name of Keelson's own sandbox image. No registry has it. */
 export function pauseImage(): string {

@@ -1,4 +1,4 @@
-// Generated from proto/csi by `npm run proto`. Do not edit.
+// Generated from proto/csi by `node src/proto/generator/generate.ts`. Do not edit.
 
 /** csi.v1.PluginService.PluginServiceType */
 export type PluginServiceType =

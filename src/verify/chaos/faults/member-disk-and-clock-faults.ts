@@ -1,10 +1,12 @@
 import { writeFile } from 'node:fs/promises'
+import { pathToFileURL } from 'node:url'
+import { packageFile } from '../../../base/packages/index.ts'
 import { freePort } from '../../../os/index.ts'
 import { sendHttp1 } from '../../../rpc/index.ts'
 import { CLOCK_FILE } from './clock-file.ts'
 import type { FailpointName } from '../../../store/process/failpoints/crash-points.ts'
 
-const CLOCK = new URL('./shifted-clock.js', import.meta.url).href
+const CLOCK = pathToFileURL(packageFile('dist/src/verify/chaos/faults/shifted-clock.js')).href
 /** The timeout for setting a failpoint. The member may be down or paused. */
 const TIMEOUT_MS = 1000
 

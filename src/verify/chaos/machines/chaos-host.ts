@@ -1,5 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { packageFile } from '../../../base/packages/index.ts'
 import { quote } from '../../../base/index.ts'
 import { runProgram } from '../../../os/index.ts'
 import { CONSOLE_COMMAND } from '../../../console/process/setup.ts'
@@ -20,7 +22,7 @@ export const DISK_MOUNT = '/var/lib'
 export const DISK = '/var/lib/keelson'
 
 const DISK_BYTES = 2 ** 31
-const SHIFTED_CLOCK = new URL('../faults/shifted-clock.js', import.meta.url).href
+const SHIFTED_CLOCK = pathToFileURL(packageFile('dist/src/verify/chaos/faults/shifted-clock.js')).href
 
 /** The store and the agent tell by this id whether unsynced writes may have been lost. */
 const NEW_BOOT_ID = `cat /proc/sys/kernel/random/uuid >/run/boot_id

@@ -1,5 +1,5 @@
 // What stands in for systemd on a machine in namespaces, so that `--install` and `keelson upgrade`
-// work there. `npm run test:vm` has the real one.
+// work there. `test/e2e/vm/run.sh life-cycle` has the real one.
 import { quote } from '../../../base/index.ts'
 import { ENVIRONMENT_FILE } from '../../../machines/layout/unit.ts'
 

@@ -2,6 +2,8 @@ import { existsSync } from 'node:fs'
 import { lstat, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { packageFile } from '../../../base/packages/index.ts'
 import { metricValue } from '../../../base/index.ts'
 import type { MemberProcess } from '../../../store/process/local-cluster/index.ts'
 import { readMetrics } from '../../../store/health/read-metrics.ts'
@@ -13,7 +15,7 @@ const BLOCK_BYTES = 512
 
 /** The preload with which members answer {@link readMemberUsage} in `dir`. */
 export function probePreload(dir: string): string {
-  const url = new URL('./probe.js', import.meta.url)
+  const url = pathToFileURL(packageFile('dist/src/verify/chaos/soak/probe.js'))
   url.searchParams.set('dir', dir)
   return url.href
 }

@@ -18,7 +18,7 @@ import { leakPage } from './page.ts'
 import { findingsOf, PLANTED, trendsOf } from './trends.ts'
 
 const DEFRAGMENT = method('etcdserverpb.Maintenance', 'Defragment')
-const PROBE = new URL('probe.js', import.meta.url).href
+const PROBE = new URL('probe.ts', import.meta.url).href
 /** The console's process starts on first use. */
 const VISIT_CONSOLE = `"$1" --eval "fetch('http://127.0.0.1:${CONSOLE_PORT}')"`
 /** What is kept for a time depends on the rate of churn, so the rate has a limit. */

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import type { Known } from './put-load.ts'
 
-const PROGRAM = new URL('./put-thread.js', import.meta.url)
+const PROGRAM = new URL('./put-thread.ts', import.meta.url)
 
 /** The thread's task: `rate` puts a second for `ms` milliseconds. */
 export interface PutTask {

@@ -211,7 +211,7 @@ void test('ctl explains mistakes in its input, and keeps its results', async (t)
 })
 
 void test('each refusal that has a hint is one that a member sends', (t) => {
-  const source = new URL('../../../../../src/store/server/status.ts', import.meta.url)
+  const source = new URL('../../../../src/store/server/status.ts', import.meta.url)
   const sent = readFileSync(source, 'utf8')
   t.same(
     HINTED_REFUSALS.filter((text) => !sent.includes(`'${text}'`)),

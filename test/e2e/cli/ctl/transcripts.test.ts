@@ -13,7 +13,7 @@ import { readTranscript, replay, writeTranscript } from './transcript.ts'
 // ETCD=PROGRAM runs that server instead. REWRITE=1 with ETCDCTL=PROGRAM too records anew.
 
 const { ETCD: server = 'keelson', ETCDCTL: client, REWRITE } = process.env
-const folder = fileURLToPath(new URL('../../../../../test/transcripts/ctl/', import.meta.url))
+const folder = fileURLToPath(new URL('../../../../test/transcripts/ctl/', import.meta.url))
 
 const files = readdirSync(folder)
 t.ok(files.length > 0, 'there are transcripts')

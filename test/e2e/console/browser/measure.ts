@@ -1,4 +1,4 @@
-// `node dist/test/e2e/console/browser/measure.js idle large`, with TAP_TIMEOUT=0, prints the
+// `node test/e2e/console/browser/measure.ts idle large`, with TAP_TIMEOUT=0, prints the
 // console's figures; see test/bench/README.md. It needs Chromium and a quiet machine.
 import { setTimeout as wait } from 'node:timers/promises'
 import t, { test } from 'tap'

@@ -2,7 +2,9 @@
 // the pod, and a few lines for the agent. fence.test.ts has whole machines.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { test } from 'tap'
+import { packageFile } from '../../../../src/base/packages/index.ts'
 import { quote } from '../../../../src/base/index.ts'
 import { findProgram } from '../../../../src/os/index.ts'
 import { ChaosHost } from '../../../../src/verify/chaos/machines/chaos-host.ts'
@@ -12,10 +14,7 @@ import {
 } from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 
 const SYSTEMD = '/lib/systemd/systemd'
-const FENCE = new URL(
-  '../../../../src/kube/addons/local-volumes/fence/process-fence.js',
-  import.meta.url,
-)
+const FENCE = pathToFileURL(packageFile('dist/src/kube/addons/local-volumes/fence/process-fence.js'))
 
 /** Sets the deadline to some milliseconds from now, or does what a new agent does first. */
 const AGENT = `import { ExternalProcessVolumeFence, reviveFences } from '${FENCE.href}'

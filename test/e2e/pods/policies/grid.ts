@@ -18,7 +18,7 @@ import type { Case, Flow } from './cases.ts'
 import type { Order, Report, Target } from './prober.ts'
 import { becomesTrue } from '../../../harness/until.ts'
 
-const PROBER = fileURLToPath(new URL('prober.js', import.meta.url))
+const PROBER = fileURLToPath(new URL('prober.ts', import.meta.url))
 const PATIENCE_MS = 60_000
 const SILENCE_MS = 200
 /** A round that starts before the nodes have applied a change is wasted. */

@@ -11,7 +11,7 @@ export type Zone = Readonly<Record<string, string>>
 
 export const DOMAIN = 'db.test'
 
-const NAME_SERVER = fileURLToPath(new URL('name-server.js', import.meta.url))
+const NAME_SERVER = fileURLToPath(new URL('name-server.ts', import.meta.url))
 const ANSWERING = addressOf(100)
 const SILENT = addressOf(101)
 /** A resolver waits 5 s for a silent server before it asks the next. */

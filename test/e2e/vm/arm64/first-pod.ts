@@ -1,4 +1,4 @@
-// `npm run test:vm:arm64`: the .deb and the image for arm64, on an emulated machine.
+// `test/e2e/vm/run.sh arm64`: the .deb and the image for arm64, on an emulated machine.
 // With VM_HOLD=1 a failed machine stays for an hour, for a look through its guest agent's socket.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

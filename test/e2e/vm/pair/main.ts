@@ -1,4 +1,4 @@
-// `npm run test:vm:pair`: the first day of a cluster on two machines as users have them.
+// `test/e2e/vm/run.sh pair`: the first day of a cluster on two machines as users have them.
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -22,7 +22,7 @@ const HOUR_MS = 3_600_000
 const AFTER_RESET = [UNIT, ROUTER, OTHER_INIT]
 const ON_CLUSTER = [...NETWORK, ...RESOURCES, GVISOR, ...RESTARTS, ...DOCKER]
 const STEPS = [...SET_UP, ...ON_CLUSTER, RESET, ...AFTER_RESET]
-const USAGE = `usage: npm run test:vm:pair -- [--boot | STEP...]
+const USAGE = `usage: test/e2e/vm/run.sh pair [--boot | STEP...]
 
 Boots two machines, sets up a cluster, and runs the steps that you name, or else all of them.
 --boot only boots the machines, and keeps them for four hours or until Ctrl-C. Other runs then use

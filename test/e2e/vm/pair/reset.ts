@@ -5,7 +5,7 @@ import type { PairStep } from './step.ts'
 
 /**
  * A node's traces in the output of host-state.sh. The other steps have changed the hosts too, so
- * only `npm run test:vm` compares all of that output.
+ * only `test/e2e/vm/run.sh life-cycle` compares all of that output.
  */
 const TRACES = [
   /^(link|mount|cgroup|unit): .*(keelson|kube|cni|cri-)/,

@@ -1,4 +1,4 @@
-// Records what Kubernetes makes of the scripts of this folder: `npm run record -- limits`.
+// Records what Kubernetes makes of the scripts of this folder: `node test/record.ts limits`.
 import { startOracle } from '../../differential/oracle.ts'
 import { writeRecording } from '../../differential/recording.ts'
 import { defaultsScript } from './defaults-script.ts'

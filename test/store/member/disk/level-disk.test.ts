@@ -376,7 +376,7 @@ test('opening a LevelDB directory that is in use fails with a locked error', asy
 })
 
 test('after one write fails for lack of space, a LevelDB store rejects all later writes', (t) => {
-  const script = fileURLToPath(new URL('./fill-disk.js', import.meta.url))
+  const script = fileURLToPath(new URL('./fill-disk.ts', import.meta.url))
   const folder = newFolder()
   // Of files of 256 KiB; without what a test runner has its children load and write.
   const command = `ulimit -f 512; exec env -i '${process.execPath}' '${script}' '${folder}'`

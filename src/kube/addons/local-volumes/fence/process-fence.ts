@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, rmSync } from 'node:fs'
 import { uptime } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { packageFile } from '../../../../base/packages/index.ts'
 import { unlessThrown } from '../../../../base/index.ts'
 import { textOrEmpty } from '../../../../os/index.ts'
 import type { VolumeFence } from './fence.ts'
@@ -20,7 +20,7 @@ import {
 
 export { GUARDS_DIR } from './guard-files.ts'
 
-const PROGRAM = fileURLToPath(new URL('main.js', import.meta.url))
+const PROGRAM = packageFile('dist/src/kube/addons/local-volumes/fence/main.js')
 const NEVER = 1e15
 /** A start takes a tenth of a second, unless systemd does not answer. */
 const START_MS = 10_000

@@ -1,4 +1,4 @@
-// Generated from proto/devices by `npm run proto`. Do not edit.
+// Generated from proto/devices by `node src/proto/generator/generate.ts`. Do not edit.
 
 /** v1beta1.Empty */
 export type Empty = Record<string, never>

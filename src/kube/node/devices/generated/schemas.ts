@@ -1,4 +1,4 @@
-// Generated from proto/devices by `npm run proto`. Do not edit.
+// Generated from proto/devices by `node src/proto/generator/generate.ts`. Do not edit.
 
 import type { ProtoFieldRow, ProtoMethodRow } from '../../../../proto/tables/index.ts'
 import type { Methods } from './messages.ts'

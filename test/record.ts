@@ -1,8 +1,9 @@
 // Records what tests compare with, such as kube-apiserver's answers, by running test/**/*.record.ts.
+// Some of them start `keelson`, which `npm run build` makes.
 //
-//   npm run record                      all recorders
-//   npm run record -- WORD [PART...]    those whose path contains WORD; they are passed the PARTs
-//   npm run record -- --check           writes nothing, and fails if a recording is out of date
+//   node test/record.ts                  all recorders
+//   node test/record.ts WORD [PART...]   those whose path contains WORD; they are passed the PARTs
+//   node test/record.ts --check          writes nothing, and fails if a recording is out of date
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -10,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const args = process.argv.slice(2)
 const [word = '', ...parts] = args.filter((arg) => arg !== '--check')
-const recorders = readdirSync(`${root}test`, { recursive: true })
+const recorders = readdirSync(`${root}test`, { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.record.ts') && file.includes(word))
   .toSorted()
 if (recorders.length === 0) {
@@ -20,15 +21,15 @@ if (recorders.length === 0) {
 
 const env = {
   ...process.env,
-  PATH: `${process.env.PATH}:${root}.cache/bin`,
+  PATH: `${process.env['PATH']}:${root}.cache/bin`,
   RECORD_CHECK: args.includes('--check') ? '1' : '',
 }
 const failed = recorders.filter((file) => {
   process.stdout.write(`== ${file}\n`)
-  const script = `dist/test/${file.replace(/\.ts$/, '.js')}`
-  const options = { cwd: root, env, stdio: 'inherit' }
+  const script = `test/${file}`
+  const options = { cwd: root, env, stdio: 'inherit' } as const
   return (
-    spawnSync(process.execPath, ['--enable-source-maps', script, ...parts], options).status !== 0
+    spawnSync(process.execPath, [script, ...parts], options).status !== 0
   )
 })
 for (const file of failed) process.stdout.write(`FAILED: ${file}\n`)

@@ -1,18 +1,13 @@
 // A user's program, with one of the two libraries. It prints the microseconds of CPU that its whole
-// process spends on one call or event:  program.js LIBRARY URL LOAD IN_FLIGHT MILLISECONDS
+// process spends on one call or event:  program.mjs LIBRARY URL LOAD IN_FLIGHT MILLISECONDS
+// It is JavaScript, so that the cost of a start includes no stripping of types.
 const [library, url = '', load, inFlight, milliseconds] = process.argv.slice(2)
 const KEY = 'bench/key'
 const VALUE = 'v'.repeat(256)
 
-/** What the loads need of a library. Each value is read as text, as a program would. */
-interface Library {
-  get(): Promise<unknown>
-  put(): Promise<unknown>
-  watch(onValue: (value: string) => void): Promise<unknown>
-}
-
-async function keelson(): Promise<Library> {
-  const { connect } = await import('../../../src/client/index.ts')
+// Both libraries read each value as text, as a program would.
+async function keelson() {
+  const { connect } = await import('keelson')
   const client = connect({ endpoints: [url] })
   return {
     get: async () => (await client.get(KEY))?.valueText,
@@ -25,7 +20,7 @@ async function keelson(): Promise<Library> {
   }
 }
 
-async function etcd3(): Promise<Library> {
+async function etcd3() {
   const { Etcd3 } = await import('etcd3')
   const client = new Etcd3({ hosts: url })
   return {
@@ -47,7 +42,7 @@ if (load === 'start') {
 let done = 0
 if (load === 'watch') void client.watch(() => done++)
 else {
-  const repeat = async (): Promise<never> => {
+  const repeat = async () => {
     for (; ; done++) await (load === 'put' ? client.put() : client.get())
   }
   for (let caller = 0; caller < Number(inFlight); caller++) void repeat()

@@ -1,0 +1,7 @@
+import { packageFile } from '../../src/base/packages/index.ts'
+
+/**
+ * The environment in which Node keeps the stripped text and the compiled code of each module. A
+ * test loads hundreds of `.ts` files, and stripping them anew would take longer than most tests run.
+ */
+export const COMPILE_CACHE = { NODE_COMPILE_CACHE: packageFile('.cache/compile') } as const
