@@ -1,5 +1,5 @@
 // tap follows every promise with async hooks, only to tell in which subtest an uncaught error arose.
-// That costs up to a third of a file's CPU time. Without the hooks, such an error ends the file.
+// That costs up to a quarter of a file's CPU time. Without the hooks, such an error ends the file.
 const hooks = require('node:async_hooks')
 
 hooks.createHook = () => ({ enable() {}, disable() {} })

@@ -1,4 +1,4 @@
-// Records what tests compare with, such as kube-apiserver's answers, by running test/**/*.record.ts.
+// Records what tests compare with, such as kube-apiserver's answers, with test/**/*.record.ts.
 // Some of them start `keelson`, which `npm run build` makes.
 //
 //   node test/record.ts                  all recorders
@@ -28,9 +28,7 @@ const failed = recorders.filter((file) => {
   process.stdout.write(`== ${file}\n`)
   const script = `test/${file}`
   const options = { cwd: root, env, stdio: 'inherit' } as const
-  return (
-    spawnSync(process.execPath, [script, ...parts], options).status !== 0
-  )
+  return spawnSync(process.execPath, [script, ...parts], options).status !== 0
 })
 for (const file of failed) process.stdout.write(`FAILED: ${file}\n`)
 process.exitCode = failed.length === 0 ? 0 : 1

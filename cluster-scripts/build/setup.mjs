@@ -69,7 +69,7 @@ function npmCi(folder) {
 
 /**
  * npm cannot select devDependencies, so this installs from a manifest that lists fewer. That takes
- * a first `npm run up` RUNCOST s of CPU instead of 39 s, and RUNMB MB instead of 457 MB.
+ * a first `npm run up` 11 s of CPU instead of 39 s, and 86 MB instead of 457 MB.
  */
 function installForRunning() {
   const staging = `${root}.cache/install`

@@ -102,7 +102,7 @@ export async function runKeelson(given: readonly string[]): Promise<number | und
   if (first === FAULTS_COMMAND) return (await import('./commands/status.ts')).printFaults()
   const { withExamples } = await import('./examples-help.ts')
   if (first === 'sim')
-    return (await import('../verify/sim/index.ts')).runSim(args.slice(1), withExamples)
+    return (await import('../verify/sim/program.ts')).runSim(args.slice(1), withExamples)
   if (first === 'chaos')
     return (await import('../verify/chaos/index.ts')).runChaosProgram(args.slice(1), withExamples)
   return (await import('./program.ts')).runProgram(args)

@@ -1,7 +1,7 @@
 /**
  * proto: etcd's protobuf messages as types, binary codecs and proto3 JSON.
  *
- * The files in <root>/proto are the source. `node src/proto/generator/generate.ts` runs `generator/`, which writes
+ * The files in <root>/proto are the source. `generator/generate.ts` writes
  * `generated/`: messages.ts (types), decoders.ts and encoders.ts (straight-line code per message)
  * and schemas.ts (tables for JSON and for methods). Nothing is parsed at run time.
  *

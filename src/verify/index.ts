@@ -8,4 +8,4 @@
  *
  * Nothing that serves may import it.
  */
-export { runSim } from './sim/index.ts'
+export { runSim } from './sim/program.ts'

@@ -1,15 +1,12 @@
 import dns from 'node:dns/promises'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { connect } from 'node:net'
-import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 import { test } from 'tap'
-import { ApiCertificateAuthority } from '../../src/kube/pki/api-certificate-authority.ts'
 import { ConnectionAcceptor, factsOf } from '../../src/rpc/index.ts'
-import { temporaryDir } from '../harness/processes.ts'
+import { makeCertificates } from '../harness/certificates.ts'
 import { until } from '../harness/until.ts'
 
 test('a peer that disconnects during the DNS check of its certificate is not served', async (t) => {
@@ -22,16 +19,9 @@ test('a peer that disconnects during the DNS check of its certificate is not ser
   // The reverse lookup never ends, which must not matter.
   Object.assign(dns, { reverse: () => Promise.withResolvers().promise })
 
-  const dir = temporaryDir(t)
-  const authority = await ApiCertificateAuthority.open(dir)
-  const pair = await authority.issue({ name: 'peer', hosts: ['peer.test'], isAlsoClient: true })
-  const files = {
-    certFile: join(dir, 'crt'),
-    keyFile: join(dir, 'key'),
-    clientCaFile: join(dir, 'ca.crt'),
-  }
-  writeFileSync(files.certFile, pair.cert)
-  writeFileSync(files.keyFile, pair.key)
+  const { sign, caFile } = await makeCertificates()
+  const { cert, key, certFile, keyFile } = await sign({ name: 'peer', hosts: ['peer.test'] })
+  const files = { certFile, keyFile, clientCaFile: caFile }
   const served: unknown[] = []
   const tls = { ...files, clientCertRequired: true, clientRules: { atItsAddress: true } }
   const acceptor = new ConnectionAcceptor({ tls }, (socket) => {
@@ -44,7 +34,13 @@ test('a peer that disconnects during the DNS check of its certificate is not ser
   syncBuiltinESMExports()
   const dial = async () => {
     const socket = connect(Number(port), '127.0.0.1')
-    const secure = connectTls({ socket, ...pair, rejectUnauthorized: false, ALPNProtocols: ['h2'] })
+    const secure = connectTls({
+      socket,
+      cert,
+      key,
+      rejectUnauthorized: false,
+      ALPNProtocols: ['h2'],
+    })
     await once(secure.on('error', () => {}).resume(), 'secureConnect')
     return socket
   }

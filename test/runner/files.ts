@@ -1,5 +1,5 @@
-// A test file runs as a plain Node process that prints TAP. tap's own runner is not used: its
-// loader slows the start of every file and of every process that they spawn.
+// A test file runs as a plain Node process that prints TAP. README.md says why tap's own runner
+// is not used.
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -12,7 +12,7 @@ const TIMEOUT_S = 900
 /** The arguments of `unshare` that run a command in a network which has only loopback. */
 const OWN_NETWORK = ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
-/** tap's async hooks help to explain a failure, but cost much CPU time. `isDebugging` keeps them. */
+/** tap's async hooks help to explain a failure, but cost CPU time. `isDebugging` keeps them. */
 export function fileJobs(names: readonly string[], seed: number, isDebugging: boolean): Job[] {
   const mayIsolate = spawnSync('unshare', [...OWN_NETWORK, 'true']).status === 0
   const withoutHooks = `--require=${resolve('test/no-async-hooks.cjs')}`
@@ -23,7 +23,11 @@ export function fileJobs(names: readonly string[], seed: number, isDebugging: bo
     const isOnHost = isIn(ON_HOST_NETWORK, name)
     const isIsolated = usesPorts && mayIsolate && !isOnHost
     const argv = [...node, fileOf(name)]
-    const env: NodeJS.ProcessEnv = { TAP_TIMEOUT: String(TIMEOUT_S), ...COMPILE_CACHE, ...process.env }
+    const env: NodeJS.ProcessEnv = {
+      TAP_TIMEOUT: String(TIMEOUT_S),
+      ...COMPILE_CACHE,
+      ...process.env,
+    }
     env['FRESH_SEED'] = String(seed)
     // Node parses extra CAs at each start, which can take 0.2 s. Only a registry may need them.
     if (!isOnHost) delete env['NODE_EXTRA_CA_CERTS']

@@ -13,7 +13,7 @@ import { selectionText, summaryText } from './report.ts'
 import { appendResult, latest, readResults } from './results.ts'
 import { runJobs } from './run-jobs.ts'
 import { distanceOf, select } from './select.ts'
-import { suiteOf } from './suites.ts'
+import { isOfStore, suiteOf } from './suites.ts'
 import { changedFiles, fileOf, importsOf, sourceId, sourceSeed, testNames } from './tree.ts'
 
 const USAGE = `usage: npm test [-- [SUITE | WORD...] [OPTION...]]
@@ -26,6 +26,7 @@ Suites. Unlike .ci/run, they do not run the quick suite first:
   --gate           the core, a slice of the rest, and the tests of the latest changes
   --full           the test files that neither the quick suite nor the soak has
   --all            the same, with the simulators and a sample of the soak
+  --store          all tests of the foundations, the client and the store, also the quick ones
 
 Options:
   --list           run nothing, and print what would run; with --gate, also what would not
@@ -42,7 +43,7 @@ const FLAG = { type: 'boolean' } as const
 const TEXT = { type: 'string' } as const
 
 function readArguments() {
-  const suites = { lint: FLAG, core: FLAG, gate: FLAG, full: FLAG, all: FLAG }
+  const suites = { lint: FLAG, core: FLAG, gate: FLAG, full: FLAG, all: FLAG, store: FLAG }
   const others = { list: FLAG, since: TEXT, results: TEXT, summary: FLAG, 'record-costs': FLAG }
   const options = { ...suites, ...others, help: FLAG }
   const { values, positionals } = parseArgs({ options, allowPositionals: true })
@@ -76,6 +77,8 @@ function chooseJobs(
   if (unknown !== undefined) throw new Error(`no test file has ${unknown} in its path`)
   if (words.length > 0) return files((name) => words.some((word) => fileOf(name).includes(word)))
   if (args.lint) return lintJobs()
+  if (args.store)
+    return [...files(isOfStore), ...checkJobs(seed).filter(({ name }) => isOfStore(name))]
   if (!(args.full || args.all || args.core || args.gate))
     return files((name) => suiteOf(name) === 'quick')
 

@@ -67,9 +67,9 @@ function runner(...args: readonly string[]) {
 }
 
 void test("the test runner's suite lists name only tests and paths that exist", async (t) => {
-  const { ALONE, ON_HOST_NETWORK, AREAS, ALLOWED_SKIPS } = suites
+  const { ALONE, ON_HOST_NETWORK, AREAS, ALLOWED_SKIPS, STORE, NOT_STORE } = suites
   const skipping = ALLOWED_SKIPS.map(({ file }) => file)
-  const lists = [ALONE, ON_HOST_NETWORK, skipping, ...Object.values(AREAS)]
+  const lists = [ALONE, ON_HOST_NETWORK, STORE, NOT_STORE, skipping, ...Object.values(AREAS)]
   t.strictSame(
     lists.flat().filter((entry) => !ALL.some(({ name }) => isIn([entry], name))),
     [],

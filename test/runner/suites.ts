@@ -32,6 +32,71 @@ export function suiteOf(name: string): Suite {
   return SUITE_BY_FOLDER.find(([folder]) => name.startsWith(folder))?.[1] ?? 'quick'
 }
 
+/** `.ci/run --store`: the tests of the foundations, the client and the store. */
+export const STORE = [
+  'base/',
+  'os/',
+  'proto/',
+  'rpc/',
+  'client/',
+  'store/',
+  'cli/',
+  'docs/',
+  'tidy/',
+  'verify/',
+  'simulation/raft',
+  'simulation/unattended',
+  'e2e/backups/',
+  'e2e/basics/',
+  'e2e/chaos/',
+  'e2e/cli/',
+  'e2e/client/',
+  'e2e/conformance/',
+  'e2e/embed/',
+  'e2e/move/',
+  'e2e/past/',
+  'e2e/promises/data-of-changes',
+  'e2e/promises/data-of-move',
+  'e2e/promises/programs',
+  'e2e/promises/released',
+  'e2e/promises/rolling-upgrade',
+  'e2e/rpc/',
+  'e2e/store/',
+  'e2e/stories/store',
+  'e2e/stories/store-examples',
+  'e2e/stories/store-tasks',
+  'e2e/stories/twin-run',
+  'e2e/twin/',
+  'e2e/ways/',
+]
+
+/** These lie in those folders, but test objects, volumes or machines, or run Kubernetes. */
+export const NOT_STORE = [
+  'verify/chaos/inventory',
+  'verify/chaos/machines/',
+  'verify/judge/cluster-judge',
+  'verify/sim/cluster-sim',
+  'verify/sim/failover',
+  'verify/sim/volume-sim',
+  'e2e/backups/bad-input',
+  'e2e/backups/extract',
+  'e2e/backups/false-files',
+  'e2e/backups/rest-server',
+  'e2e/backups/under-kubernetes',
+  'e2e/backups/up-restore',
+  'e2e/backups/verify',
+  'e2e/basics/up-objects',
+  'e2e/chaos/machines/',
+  'e2e/cli/image',
+  'e2e/cli/own-cluster',
+  'e2e/move/under-kubernetes',
+  'e2e/ways/machine',
+]
+
+export function isOfStore(name: string): boolean {
+  return isIn(STORE, name) && !isIn(NOT_STORE, name)
+}
+
 /**
  * The end-to-end tests of each folder of src/. They start `keelson` as a program, so their imports
  * do not show what they test.

@@ -1,10 +1,7 @@
 import { test } from 'tap'
-import {
-  runMemberSeeds,
-  type MemberSimFaultKind,
-  type MemberSimRunOptions,
-  type SimSeedReport,
-} from '../../src/verify/sim/index.ts'
+import { runMemberSeeds } from '../../src/verify/sim/members/runs.ts'
+import type { MemberSimFaultKind, SimSeedReport } from '../../src/verify/sim/index.ts'
+import type { MemberSimRunOptions } from '../../src/verify/sim/members/run.ts'
 
 // Scenarios that are a kind of fault: members, clients and watches live with nothing but that for a
 // while, and all judges look at what came of it.

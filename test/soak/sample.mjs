@@ -30,7 +30,8 @@ const KINDS = [
   (seed) => withWords(`${SIM} --cores --from ${seed} --seeds 2000`),
   (seed) => withWords(`dist/src/verify/chaos/main.js --seed ${seed} --seconds 20 --no-open`),
   (seed) => withWords(`${MEASURE} damage --part ${1 + (seed % DAMAGE_PARTS)}/${DAMAGE_PARTS}`),
-  (seed) => withWords(`test/runner/main.ts ${FUZZED[seed % FUZZED.length]}`, { FUZZ_SEED: `${seed}` }),
+  (seed) =>
+    withWords(`test/runner/main.ts ${FUZZED[seed % FUZZED.length]}`, { FUZZ_SEED: `${seed}` }),
   (seed) => ({
     args: ['test/verify/mutants/main.ts', MUTANTS[seed % MUTANTS.length].name],
     env: {},

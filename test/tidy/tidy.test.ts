@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { test } from 'tap'
 
@@ -155,6 +155,21 @@ test('a test outside e2e/ and soak/ starts no member, cluster or machine', (t) =
       ),
     [],
   )
+  t.end()
+})
+
+test('the store and its tests without processes need nothing of the other half', (t) => {
+  const isOfStore = (file: string) => /^(src|test)\/(base|os|proto|rpc|client|store)\//.test(file)
+  const needed = new Set([...sources, ...tests].filter(isOfStore))
+  const crossings: string[] = []
+  for (const file of needed) {
+    for (const target of imports(file).filter((path) => /^(src|test)\/.*\.tsx?$/.test(path))) {
+      if (/^src\/(kube|machines|local)\//.test(target)) crossings.push(`${file}: ${target}`)
+      else if (existsSync(target)) needed.add(target)
+    }
+  }
+  t.ok(needed.has('src/verify/sim/sim-world.ts'), 'imports are followed through the simulator')
+  t.strictSame(crossings, [])
   t.end()
 })
 

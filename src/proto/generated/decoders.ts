@@ -1,5 +1,5 @@
 // Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// `node src/proto/generator/generate.ts` after a change there.
+// that file with Node after a change there.
 
 import { zeros, type MessageName, type MessageTypes } from './messages.ts'
 import type * as types from './messages.ts'

@@ -4,7 +4,7 @@ import { nameOf, type TypeNamesByProtoName } from './type-names.ts'
 import { entryFields, lengthWire, tagOf, varintWire, wireTypeOf } from '../wire-types.ts'
 
 const header = `// Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// \`node src/proto/generator/generate.ts\` after a change there.
+// that file with Node after a change there.
 
 import { zeros, type MessageName, type MessageTypes } from './messages.ts'
 import type * as types from './messages.ts'

@@ -5,7 +5,7 @@ import { entryFields, lengthWire, tagOf, wireTypeOf } from '../wire-types.ts'
 import { varintSize } from '../wire-sizes.ts'
 
 const header = `// Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// \`node src/proto/generator/generate.ts\` after a change there.
+// that file with Node after a change there.
 
 import {
   EncodedMessage, type EncodableMessage, type MessageName, type MessageTypes,

@@ -1,5 +1,5 @@
 /**
- * Writes the generated files of the store, of CRI and of CSI from proto/: `node src/proto/generator/generate.ts`.
+ * Writes the generated files of the store, of CRI and of CSI from proto/.
  * With `--check` it writes nothing and fails when one of them is stale.
  */
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -4,7 +4,7 @@ import type { FieldSchema, MethodSchema } from '../schema.ts'
 import { nameOf, type TypeNamesByProtoName } from './type-names.ts'
 
 const header = `// Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// \`node src/proto/generator/generate.ts\` after a change there. Pure folders import this file, so it
+// that file with Node after a change there. Pure folders import this file, so it
 // imports nothing.
 
 /**

@@ -2,7 +2,7 @@ import type { EnumSchema, FieldSchema, MessageSchema, MethodSchema } from '../sc
 import { nameOf, type TypeNamesByProtoName } from './type-names.ts'
 
 const header = `// Generated from proto/*.proto by src/proto/generator/generate.ts. Do not edit: run
-// \`node src/proto/generator/generate.ts\` after a change there.
+// that file with Node after a change there.
 
 import * as types from './messages.ts'
 import type { MessageName } from './messages.ts'

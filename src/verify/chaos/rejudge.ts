@@ -7,6 +7,7 @@ import {
   type JudgedWatchHistory,
 } from '../judge/index.ts'
 import { judgeRun, type RunVerdict } from '../judge/judge-run.ts'
+import { judgeRollout } from '../judge/rollout-judge.ts'
 import type { RunEvidence } from '../judge/run-evidence.ts'
 import { missingEvidence, type ChaosRunFindings } from './result.ts'
 
@@ -23,7 +24,8 @@ export async function rejudge(
   const states = await readLines<Omit<FinalMemberState, 'events'>>(join(dir, 'states.jsonl'))
   const members = states.map((state) => ({ events, ...state }))
   const verdict = judgeRun({ ...promises, records, watches, members })
-  return { ...verdict, inconclusive: missingEvidence(records) }
+  const violations = [...verdict.violations, ...judgeRollout(members[0]?.events ?? [])]
+  return { ...verdict, violations, inconclusive: missingEvidence(records) }
 }
 
 /** JSON stores Infinity as null. It is the revision of an unacknowledged permission change. */

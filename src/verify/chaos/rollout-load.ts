@@ -5,7 +5,8 @@ import { withInformers } from '../../kube/client/cache/informers.ts'
 import type { PortlessControlPlane } from '../../kube/control-plane/assembly.ts'
 import { runSimulatedNodes } from '../../kube/node/simulated-nodes.ts'
 import { realClock } from '../../os/index.ts'
-import { replayRollout, ROLLOUT_ROOT } from '../judge/rollout-judge.ts'
+import { replayRollout } from '../judge/rollout-judge.ts'
+import { ROLLOUT_ROOT } from '../judge/rollout-keys.ts'
 import {
   clientDeps,
   RandomKubeUserWorkload,

@@ -18,6 +18,7 @@ import { ChaosArtifacts } from './report/chaos-artifacts.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { FaultRunner } from './faults/fault-runner.ts'
 import { judgeRun } from '../judge/judge-run.ts'
+import { judgeRollout } from '../judge/rollout-judge.ts'
 import { sumJudged } from '../judge/judged-counts.ts'
 import { ChaosMemberMonitor } from './chaos-member-monitor.ts'
 import type { ObjectStorageWorkload } from '../workloads/objects/index.ts'
@@ -325,7 +326,7 @@ class ChaosRun {
     await this.#artifacts.write('states.jsonl', [{ ...first, events: undefined }, ...others])
     await this.#artifacts.write('promises.json', promises)
     const verdict = judgeRun({ ...promises, records: this.#records, members, watches })
-    this.problems.push(...verdict.violations)
+    this.problems.push(...verdict.violations, ...judgeRollout(first?.events ?? []))
     this.#judged = verdict.judged
     this.#keysUndecided = verdict.keysUndecided
     this.finalState = first

@@ -11,7 +11,6 @@ import { judgeObjects } from './object-judge.ts'
 import { judgeRecovery } from './recovery-judge.ts'
 import { judgeByRevision } from './revision-order.ts'
 import { judgeRevisions } from './revisions-judge.ts'
-import { judgeRollout } from './rollout-judge.ts'
 import type { RunEvidence } from './run-evidence.ts'
 import { judgeWatch } from './watch-judge.ts'
 
@@ -23,7 +22,7 @@ export interface RunVerdict {
   readonly keysUndecided: readonly string[]
 }
 
-/** Runs every judge. The first member's events are the final history, which all must share. */
+/** Runs the store's judges. The first member's events are the final history, which all share. */
 export function judgeRun(evidence: RunEvidence): RunVerdict {
   const { records, members, watches } = evidence
   const { claims = [], compactions = [], drift = 0, hashes = [], leases = [] } = evidence
@@ -52,6 +51,6 @@ export function judgeRun(evidence: RunEvidence): RunVerdict {
     ...(recovery === undefined ? [] : judgeRecovery(recovery, recovery.boundMs)),
   ]
   const judged = countJudged(evidence)
-  const texts = [...all.map(({ rule, text }) => `${rule}: ${text}`), ...judgeRollout(events)]
+  const texts = all.map(({ rule, text }) => `${rule}: ${text}`)
   return { violations: texts, judged, keysUndecided }
 }

@@ -1,5 +1,5 @@
 import type { HashKvResponseRecord } from './hash-judge.ts'
-import { isRolloutKey } from './rollout-judge.ts'
+import { isRolloutKey } from './rollout-keys.ts'
 import type { RunEvidence } from './run-evidence.ts'
 
 /** The counts, keyed by their name in JSON results. */

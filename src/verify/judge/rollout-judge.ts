@@ -1,17 +1,9 @@
 import type { KubeObject } from '../../kube/api/objects/resource.ts'
-import { HEARTBEAT_KEYS } from '../../kube/control-plane/heartbeats/store.ts'
 import { KubeInvariantJudge } from './cluster/index.ts'
 import type { HistoryEvent } from './event-history.ts'
+import { ROLLOUT_ROOT } from './rollout-keys.ts'
 
-/** The key prefix of a Kubernetes cluster that shares the store with the other workloads. */
-export const ROLLOUT_ROOT = '/rollout/'
-
-/** Whether a key belongs to that cluster, whose requests to the store are not recorded. */
-export function isRolloutKey({ key }: { readonly key: string }): boolean {
-  return key.startsWith(ROLLOUT_ROOT) || key.startsWith(HEARTBEAT_KEYS)
-}
-
-/** Replays that cluster's part of a history. `at` is unknown, and only budgets would need it. */
+/** Replays the keys below `ROLLOUT_ROOT`. `at` is unknown, and only budgets would need it. */
 export function replayRollout(events: readonly HistoryEvent[]): KubeInvariantJudge {
   const judge = new KubeInvariantJudge()
   for (const event of events.filter(({ key }) => key.startsWith(ROLLOUT_ROOT))) {

@@ -9,7 +9,7 @@ import {
 } from './history.ts'
 import { largestMatching } from './match.ts'
 import { changesOf, conditionsHold, isEffect, mayDelete } from './operation-effect.ts'
-import { isRolloutKey } from './rollout-judge.ts'
+import { isRolloutKey } from './rollout-keys.ts'
 import { showRecord } from './show-record.ts'
 import { violation, type StoreViolation } from './violation.ts'
 

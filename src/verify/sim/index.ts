@@ -2,7 +2,8 @@
  * Deterministic simulation of clusters on virtual time: `keelson sim`.
  *
  * - `members/`: whole members and clients, in a world (`createWorld`) that implements the Clock,
- *   Disk, Network and Random interfaces of base.
+ *   Disk, Network and Random interfaces of base. Its runs from a seed also write objects, so
+ *   `members/run.ts` is imported by its path: this file loads nothing of Kubernetes.
  * - `cluster/`: control planes, node agents and users on top of those members. It loads the
  *   Kubernetes API, and so has an entry point of its own.
  * - `failover/`, `volumes/`: one protocol each, among models of its surroundings.
@@ -25,16 +26,8 @@ export {
   SAFE_MODE_FAULTS,
   type MemberSimFaultKind,
 } from './members/fault-kinds.ts'
-export { drawMemberRun } from './members/profile.ts'
-export { runMemberSeeds } from './members/runs.ts'
-export {
-  divergenceReports,
-  runMemberSeed,
-  type MemberSimRunOptions,
-  type MemberSimRunResult,
-} from './members/run.ts'
+export { divergenceReports } from './members/divergence-reports.ts'
 export * from './options.ts'
-export { runSim } from './program.ts'
 export type { RaftSimProfile } from './raft/profile.ts'
 export * from './raft/run.ts'
 export * from './raft/runs.ts'

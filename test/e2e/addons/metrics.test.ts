@@ -15,9 +15,7 @@ import { checkComponentMetrics } from './component-metrics.ts'
 
 t.setTimeout(900_000)
 
-const EXAMPLE = fileURLToPath(
-  new URL('../../../examples/addons/prometheus.yaml', import.meta.url),
-)
+const EXAMPLE = fileURLToPath(new URL('../../../examples/addons/prometheus.yaml', import.meta.url))
 const PROMETHEUS = {
   name: 'prom/prometheus:v3.5.0',
   programs: { prometheus: 'prometheus' },

@@ -9,7 +9,7 @@ import { EXAMPLES } from '../../../src/cli/examples.ts'
 import { parseServerFlags } from '../../../src/cli/flags/parse-server-flags.ts'
 import { buildProgram } from '../../../src/cli/program.ts'
 import { runChaosProgram } from '../../../src/verify/chaos/index.ts'
-import { runSim } from '../../../src/verify/sim/index.ts'
+import { runSim } from '../../../src/verify/sim/program.ts'
 
 const PARSED = new CommanderError(0, 'parsed', 'the arguments are valid')
 const OWN_PARSERS = ['server', 'ctl', 'sim', 'chaos']

@@ -12,9 +12,7 @@ import { recordOf } from '../../harness/up.ts'
 
 // `keelson cluster` on what `keelson up` runs: every fault is made, seen and mended.
 
-const STATUS_SCRIPT = fileURLToPath(
-  new URL('../../../cluster-scripts/status.sh', import.meta.url),
-)
+const STATUS_SCRIPT = fileURLToPath(new URL('../../../cluster-scripts/status.sh', import.meta.url))
 
 interface Member {
   readonly name: string

@@ -1,4 +1,4 @@
-// The unit's ExecStop on real containers. `test/e2e/vm/run.sh life-cycle` has systemd run it in a real reboot.
+// The unit's ExecStop on real containers. vm/life-cycle.ts has systemd run it in a real reboot.
 import { test } from 'tap'
 import { IMAGE, PATIENCE_MS, writeImage } from '../../harness/contents.ts'
 import { needsNodes } from '../../harness/nodes.ts'

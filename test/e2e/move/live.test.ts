@@ -2,7 +2,6 @@ import { OLD_ETCD } from './test-move.ts'
 import { testMoves } from './test-moves.ts'
 
 testMoves([
-  { setting: 'kubernetes' },
   { setting: 'secure' },
   { setting: 'new addresses' },
   { setting: 'secure', etcd: OLD_ETCD },

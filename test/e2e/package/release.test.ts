@@ -184,7 +184,7 @@ chroot root apt-get install -y -qq --no-remove /tmp/keelson.deb >&2
 chroot root sh -c 'keelson --version; restic version'`
 const lacksRoot = process.getuid?.() !== 0 || !existsSync(VM_ROOT)
 
-// `test/e2e/vm/run.sh life-cycle` is too long for CI. This is the step that a change of the package breaks.
+// vm/life-cycle.ts is too long for CI. This is the step that a change of the package breaks.
 test(
   "the .deb installs on the test VM's root disk without a package mirror",
   { skip: skip || (lacksRoot && 'it needs root, and .ci/tools vm-root') },

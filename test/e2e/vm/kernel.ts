@@ -1,4 +1,4 @@
-// `test/e2e/vm/run.sh kernel`: what a node needs of a real kernel, with cgroup v2, swap and systemd.
+// `run.sh kernel`: what a node needs of a real kernel, with cgroup v2, swap and systemd.
 // With VM_HOLD=1 a failed machine stays for an hour.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

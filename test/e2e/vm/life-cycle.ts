@@ -1,4 +1,4 @@
-// `test/e2e/vm/run.sh life-cycle`: the life of one machine, from the .deb to `keelson reset`, on a real systemd.
+// `run.sh life-cycle`: the life of a machine, from the .deb to `keelson reset`, on real systemd.
 // With VM_HOLD=1 a failed machine stays for an hour, for a look through its guest agent's socket.
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -14,7 +14,7 @@ export function readRecording<Line>(path: string): readonly Line[] {
   return linesOf(path).map((line) => parseExact(line) as Line)
 }
 
-/** Writes a recording. Under `node test/record.ts --check`, fails the process if it would change. */
+/** Writes a recording. Under `test/record.ts --check`, fails the process if it would change. */
 export function writeRecording(path: string, values: readonly unknown[]): void {
   const lines = values.map((value) => exactText(value))
   if (process.env['RECORD_CHECK'] !== '1') {

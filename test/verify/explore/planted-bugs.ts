@@ -108,7 +108,7 @@ const OF_DIFFERENCES: readonly PlantedBug[] = [
   },
   {
     name: "answers a follower's read at once before its first commit",
-    patch: patch('read-index', '&& node.termCommitted;', ';'),
+    patch: patch('read-index', '[from]) && node.termCommitted', '[from])'),
     scope: 'reads',
     difference: "a follower's read is answered at once",
   },

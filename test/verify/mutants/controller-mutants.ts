@@ -33,7 +33,7 @@ export const CONTROLLERS: readonly Mutant[] = [
   },
   {
     name: 'runs a new leader whose warm caches have not caught up',
-    patch: { file: 'kube/client/leader-election', find: 'informers.catchUp();', instead: ';' },
+    patch: { file: 'kube/client/leader-election', find: 'informers.catchUp()', instead: ';' },
     world: cluster(many('deployments'), ['falseReport']),
     seedsMax: 20,
   },
@@ -41,7 +41,7 @@ export const CONTROLLERS: readonly Mutant[] = [
     name: 'runs a controller runner that plans before it sees its own writes',
     patch: {
       file: 'kube/client/runner/controller-runner',
-      find: 'await execution.seen();',
+      find: 'await execution.seen()',
       instead: '',
     },
     world: cluster(['deployments'], STALE),
@@ -246,7 +246,7 @@ export const CONTROLLERS: readonly Mutant[] = [
     name: 'runs a scheduler that preempts pods of equal priority',
     patch: {
       file: 'kube/scheduler/core/preemption',
-      find: 'const pods = [...node.pods.values()];',
+      find: 'const pods = [...node.pods.values()]',
       instead: 'const pods = [...node.pods.values()]; info = { priority: info.priority + 1 };',
     },
     world: cluster(['priorities'], STALE),

@@ -1,26 +1,30 @@
 import type { Mutant } from './mutant.ts'
 import type { Patch } from './patch.ts'
 
-/** Makes a function return a constant. `head` is its first line in the compiled source. */
+/** Makes a function return a constant. `head` is the end of its signature. */
 function returns(file: string, head: string, value: string): Patch {
   return { file, find: `${head} {`, instead: `${head} { return ${value};` }
 }
 
 const SAME_STORE = returns(
   'store/raft/transport/store-tag',
-  'function isSameStore(one, other)',
+  'other: StoreTag | undefined): boolean',
   'true',
 )
-const ONE_HISTORY = returns('base/lineage/term-history', 'function haveParted(one, other)', 'false')
-const LEADER_HAS_ALL = returns('store/member/membership/store-guard', 'hasParted(theirs)', 'false')
+const ONE_HISTORY = returns('base/lineage/term-history', 'other: TermHistory): boolean', 'false')
+const LEADER_HAS_ALL = returns(
+  'store/member/membership/store-guard',
+  'hasParted(theirs: TermHistory): boolean',
+  'false',
+)
 const NONE_LOST = returns(
   'base/lineage/term-history',
-  'function lostAfter({ time, revision }, terms)',
+  'terms: readonly TermStart[], ): number | undefined',
   'undefined',
 )
 const NOTHING_ASIDE = returns(
   'store/member/repair/rebuild-member',
-  'function setDifferingAside(deps, identity)',
+  'setDifferingAside(deps: MemberDeps, identity: DataDirIdentity): Promise<void>',
   'undefined',
 )
 const NO_CALLERS: Patch = {
@@ -30,7 +34,7 @@ const NO_CALLERS: Patch = {
 }
 const NO_OLDER_BACKUPS = returns(
   'store/backup/archive/stores',
-  'function describeOlderBackups(place, clusterId)',
+  'clusterId: bigint, ): Promise<string | undefined>',
   'undefined',
 )
 const BACKUPS_BY_CLUSTER: Patch = {

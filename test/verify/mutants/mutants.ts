@@ -219,7 +219,7 @@ const STORAGE: readonly Mutant[] = [
     name: 'keeps its promises while the write is under way (#14370)',
     patch: patch(
       'store/member/loop/log-writer',
-      'await this.#append(batch); this.#host.persisted(batch)',
+      'await this.#append(batch) this.#host.persisted(batch)',
       'const written = this.#append(batch); this.#host.persisted(batch); await written',
     ),
     world: MEMBERS,
@@ -258,7 +258,7 @@ const STORAGE: readonly Mutant[] = [
     name: 'cuts its log behind a state that is not synced',
     patch: patch(
       'store/member/upkeep/housekeeper',
-      'await this.#commit(true); this.#snapshots',
+      'await this.#commit(true) this.#snapshots',
       'await this.#commit(false); this.#snapshots',
     ),
     world: MEMBERS,
@@ -293,7 +293,7 @@ const STATE: readonly Mutant[] = [
     name: 'leaves some keys undeleted',
     patch: patch(
       'store/state/mvcc/write-txn',
-      'seen(index);',
+      'seen(index)',
       'if (place === 2) return true; seen(index);',
     ),
     world: MEMBERS,
@@ -377,7 +377,7 @@ const WATCHES: readonly Mutant[] = [
     name: 'reports progress of before a watch was to start (#20221)',
     patch: patch(
       'store/state/mvcc/watch/watch-hub',
-      `const told = watcher.state === 'synced' && watcher.next <= this.revision + 1;
+      `const told = watcher.state === 'synced' && watcher.next <= this.revision + 1
        return told && watcher.startRevision <= this.revision`,
       `return watcher.state === 'synced'`,
     ),
@@ -388,7 +388,7 @@ const WATCHES: readonly Mutant[] = [
     name: 'tells a watch of the future what was before (#20221)',
     patch: patch(
       'store/state/mvcc/watch/watch-hub',
-      'if (watcher.next > revision) continue; const batch',
+      'if (watcher.next > revision) continue const batch',
       'const batch',
     ),
     world: BEHIND,
@@ -408,7 +408,7 @@ const WATCHES: readonly Mutant[] = [
     name: 'tells the last event again when a watch goes on (#17247)',
     patch: patch(
       'store/state/mvcc/watch/watch-hub',
-      `if (watcher.state !== 'stalled') return;`,
+      `if (watcher.state !== 'stalled') return`,
       `if (watcher.state !== 'stalled') return; watcher.next -= 1;`,
     ),
     world: MEMBERS,
@@ -418,7 +418,7 @@ const WATCHES: readonly Mutant[] = [
     name: 'loses events of a watch that is not read (#17529)',
     patch: patch(
       'store/state/mvcc/watch/watch-hub',
-      'watcher.next = revision; if',
+      'watcher.next = revision if',
       'watcher.next = revision + 1; if',
     ),
     world: MEMBERS,
@@ -594,8 +594,8 @@ const OBJECTS: readonly Mutant[] = [
     name: 'takes an unanswered write of an object for not done when another has followed',
     patch: patch(
       'kube/apiserver/storage/etcd-object-store',
-      'throw unknown;',
-      "return { type: 'changed', stored };",
+      'throw unknown return',
+      "return { type: 'changed', stored }; return",
     ),
     world: UNANSWERED,
     seedsMax: 80,

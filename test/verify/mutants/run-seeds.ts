@@ -1,6 +1,7 @@
 // Runs the seeds of one mutant until one of them fails, and says which; sound code passes them all.
 import { errorText } from '../../../src/base/index.ts'
-import { runMemberSeed, runRaftSeed } from '../../../src/verify/sim/index.ts'
+import { runMemberSeed } from '../../../src/verify/sim/members/run.ts'
+import { runRaftSeed } from '../../../src/verify/sim/index.ts'
 import type { Mutant } from './mutant.ts'
 import { mutantNamed } from './mutants.ts'
 

@@ -1,5 +1,6 @@
 import type { KubeSimRunOptions } from '../../../src/verify/sim/cluster/index.ts'
-import type { MemberSimRunOptions, RaftSimProfile } from '../../../src/verify/sim/index.ts'
+import type { MemberSimRunOptions } from '../../../src/verify/sim/members/run.ts'
+import type { RaftSimProfile } from '../../../src/verify/sim/index.ts'
 
 /** Where a mutant is looked for: raft cores, whole members, a LAN, a volume, or a cluster. */
 export type MutantWorld =

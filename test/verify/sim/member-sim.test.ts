@@ -6,13 +6,10 @@ import {
   type MemberDataDisk,
   type OrderedKeyValueDb,
 } from '../../../src/base/index.ts'
-import {
-  drawMemberRun,
-  runMemberSeed,
-  runMemberSeeds,
-  type MemberSimRunOptions,
-  type SimSeedReport,
-} from '../../../src/verify/sim/index.ts'
+import { drawMemberRun } from '../../../src/verify/sim/members/profile.ts'
+import { runMemberSeed, type MemberSimRunOptions } from '../../../src/verify/sim/members/run.ts'
+import { runMemberSeeds } from '../../../src/verify/sim/members/runs.ts'
+import type { SimSeedReport } from '../../../src/verify/sim/index.ts'
 import type { Minute } from './minute.ts'
 
 // Whole members, clients and watches on the simulated world, judged by the judges of chaos runs.

@@ -3,7 +3,7 @@
  * every promise of its thread, which costs more than the members do.
  */
 import { parentPort } from 'node:worker_threads'
-import { runMemberSeed, type MemberSimRunOptions } from '../../../src/verify/sim/index.ts'
+import { runMemberSeed, type MemberSimRunOptions } from '../../../src/verify/sim/members/run.ts'
 
 /** What one of them was. */
 export interface Minute {

@@ -11,12 +11,8 @@ import {
   values,
 } from '../../../src/client/index.ts'
 import type { Client, HeldLock, LiveCopy } from '../../../src/client/index.ts'
-import {
-  createWorld,
-  drawMemberRun,
-  SimMemberCluster,
-  type SimWorld,
-} from '../../../src/verify/sim/index.ts'
+import { createWorld, SimMemberCluster, type SimWorld } from '../../../src/verify/sim/index.ts'
+import { drawMemberRun } from '../../../src/verify/sim/members/profile.ts'
 import { CLIENTS } from '../../../src/verify/sim/members/fault-kinds.ts'
 import { MemberFaultInjector } from '../../../src/verify/sim/members/member-fault-injector.ts'
 import { SimChannel } from '../../../src/verify/sim/network/rpc-channel.ts'

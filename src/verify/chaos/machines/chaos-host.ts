@@ -22,7 +22,9 @@ export const DISK_MOUNT = '/var/lib'
 export const DISK = '/var/lib/keelson'
 
 const DISK_BYTES = 2 ** 31
-const SHIFTED_CLOCK = pathToFileURL(packageFile('dist/src/verify/chaos/faults/shifted-clock.js')).href
+const SHIFTED_CLOCK = pathToFileURL(
+  packageFile('dist/src/verify/chaos/faults/shifted-clock.js'),
+).href
 
 /** The store and the agent tell by this id whether unsynced writes may have been lost. */
 const NEW_BOOT_ID = `cat /proc/sys/kernel/random/uuid >/run/boot_id

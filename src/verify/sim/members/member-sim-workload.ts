@@ -1,4 +1,4 @@
-import { seededRandom, sleep, type Random } from '../../../base/index.ts'
+import { assert, seededRandom, sleep, type Log, type Random } from '../../../base/index.ts'
 import type { AccessEvidence } from '../../judge/run-evidence.ts'
 import {
   ALL_KEYS,
@@ -24,12 +24,12 @@ import {
   type WatchSpec,
   type WorkloadContext,
 } from '../../workloads/index.ts'
-import { ObjectStorageWorkload } from '../../workloads/objects/index.ts'
 import { connect, Credentials, type Client } from '../../../client/index.ts'
 import type {
   WonLockOrElection,
   LeaseWorkloadRecord,
   ElectionObserverRecord,
+  ObjectEvidence,
   OperationRecord,
 } from '../../judge/index.ts'
 import { method } from '../../../proto/index.ts'
@@ -41,6 +41,19 @@ import { NeighbourWorkload } from './neighbour-workload.ts'
 import { MemberReplacementWorkload } from './member-replacement-workload.ts'
 import { SimChannel } from '../network/rpc-channel.ts'
 import type { SimWorld } from '../sim-world.ts'
+
+interface ObjectWorkload {
+  run(signal: AbortSignal): Promise<void>
+  evidence(revision: number): Promise<ObjectEvidence>
+}
+
+/** `ObjectStorageWorkload` is handed in, so that the store's tests load nothing of Kubernetes. */
+type ObjectWorkloadClass = new (
+  clients: readonly Client[],
+  log: Log,
+  random: Random,
+  context: WorkloadContext,
+) => ObjectWorkload
 
 /** The optional workloads besides plain key-value operations. */
 export const WORKLOADS = [
@@ -109,7 +122,7 @@ export class MemberSimWorkload {
   readonly sharedTapes = SHARED_WATCH_SPECS.map((spec) => new WatchRecording(spec))
   readonly context: WorkloadContext
   readonly turnover: MemberReplacementWorkload
-  readonly objects: ObjectStorageWorkload | undefined
+  readonly objects: ObjectWorkload | undefined
   readonly neighbours: NeighbourWorkload | undefined
   readonly #host: SimHost
   readonly #cluster: SimMemberCluster
@@ -120,7 +133,12 @@ export class MemberSimWorkload {
   readonly #forever = new AbortController().signal
   readonly #done: Promise<LoadEvidence>
 
-  constructor(world: SimWorld, cluster: SimMemberCluster, plan: SimLoadPlan) {
+  constructor(
+    world: SimWorld,
+    cluster: SimMemberCluster,
+    plan: SimLoadPlan,
+    Objects?: ObjectWorkloadClass,
+  ) {
     const process = world.addMember(CLIENTS)
     process.start(() => {})
     this.#host = process.host
@@ -142,14 +160,10 @@ export class MemberSimWorkload {
     this.turnover = new MemberReplacementWorkload(cluster, this.#host, this.connect())
     const seed = world.seed * 1000
     if (plan.workloads.includes('objects')) {
+      assert(Objects !== undefined, 'a plan with objects needs their workload')
       // One API server uses a single member, as an embedded one does, and lags with it.
       const servers = [this.connect(), this.connect(['m1'])]
-      this.objects = new ObjectStorageWorkload(
-        servers,
-        this.#host.log,
-        seededRandom(seed + 701),
-        this.context,
-      )
+      this.objects = new Objects(servers, this.#host.log, seededRandom(seed + 701), this.context)
     }
     if (plan.workloads.includes('neighbours')) {
       this.neighbours = new NeighbourWorkload(this.#host, cluster)

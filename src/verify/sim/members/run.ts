@@ -1,7 +1,9 @@
-import { sleep, TWO_STORES, type Clock } from '../../../base/index.ts'
+import { sleep, type Clock } from '../../../base/index.ts'
 import { judgeRun } from '../../judge/judge-run.ts'
 import { KEYS, readMember, recorded, type WatchRecording } from '../../workloads/index.ts'
 import { isOk, type OperationRecord } from '../../judge/index.ts'
+import { ObjectStorageWorkload } from '../../workloads/objects/index.ts'
+import { divergenceReports } from './divergence-reports.ts'
 import { driftOf, type MemberSimFaultKind } from './fault-kinds.ts'
 import { SimBackups, type SimBackupPlan } from './sim-backups.ts'
 import { RestoreJudge } from './restore-judge.ts'
@@ -99,7 +101,7 @@ export async function runMemberSeed(
   await world.runUntil(() => cluster.leader() !== undefined, FIRST_ELECTION_MS, 'the first leader')
   for (let more = 0; more < added; more++) await grow(world, cluster)
   const observer = new MemberSimObserver(world, cluster)
-  const load = new MemberSimWorkload(world, cluster, options.load)
+  const load = new MemberSimWorkload(world, cluster, options.load, ObjectStorageWorkload)
   const faults = new MemberFaultInjector(world, cluster, options.faults)
   await world.runFor(lifeMs)
   faults.heal()
@@ -173,16 +175,6 @@ export async function runMemberSeed(
     livedMs: world.clock.now(),
     digest: world.trace.digest(),
   }
-}
-
-/**
- * Finds divergence reports in the members' logs. No fault should make members diverge, and a
- * diverged member repairs itself before the judges could notice.
- */
-export function divergenceReports(trace: readonly string[]): readonly string[] {
-  return trace.filter((line) =>
-    [' of the members differ', TWO_STORES].some((text) => line.includes(text)),
-  )
 }
 
 /** Adds a member and waits until it is a voter. */

@@ -14,7 +14,9 @@ import {
 } from '../../../../src/verify/chaos/machines/chaos-machine-cluster.ts'
 
 const SYSTEMD = '/lib/systemd/systemd'
-const FENCE = pathToFileURL(packageFile('dist/src/kube/addons/local-volumes/fence/process-fence.js'))
+const FENCE = pathToFileURL(
+  packageFile('dist/src/kube/addons/local-volumes/fence/process-fence.js'),
+)
 
 /** Sets the deadline to some milliseconds from now, or does what a new agent does first. */
 const AGENT = `import { ExternalProcessVolumeFence, reviveFences } from '${FENCE.href}'

@@ -104,7 +104,10 @@ test('the END marker is written after its batch, and a failed marker sync stops 
     syncs += 1
   }
   // The query loads a second copy of the module, which keeps the failing fdatasync.
-  const copy = new URL('../../../../src/store/member/disk/level/log-end.ts?failing', import.meta.url)
+  const copy = new URL(
+    '../../../../src/store/member/disk/level/log-end.ts?failing',
+    import.meta.url,
+  )
   const original = fs.fdatasync
   Object.assign(fs, { fdatasync })
   syncBuiltinESMExports()

@@ -1,0 +1,3 @@
+import { testMoves } from './test-moves.ts'
+
+testMoves([{ setting: 'kubernetes' }])
