@@ -34,5 +34,9 @@ void test("an object's time must exist, as in Go", async (t) => {
   for (const time of ['02-30T10:00:00', '02-03T24:00:00', '02-03T23:59:60']) {
     t.equal(parseTime(`2026-${time}Z`), undefined, time)
   }
-  t.same(parseTime('1970-01-01T01:00:02.5+01:00'), { seconds: 2, nanos: 500_000_000 })
+  t.same(parseTime('1970-01-01T01:00:02.5+01:00'), {
+    seconds: 2,
+    nanos: 500_000_000,
+    offsetMinutes: 60,
+  })
 })
