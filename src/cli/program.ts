@@ -49,7 +49,7 @@ async function commandAfterStoreFlags(
 ): Promise<string | undefined> {
   if (!/^--(endpoints|user|cacert|cert|key)(=|$)/.test(args[0] ?? '')) return undefined
   const word = (await import('../store/ctl/load-program.ts')).firstWord(args)
-  const isKnown = program.commands.some((one) => [one.name(), ...one.aliases()].includes(word))
+  const isKnown = program.commands.some((one) => one.name() === word)
   return word === '' || isKnown ? undefined : word
 }
 
@@ -131,12 +131,8 @@ function withOwnParser(name: string, description: string): Command {
     .action(() => command.error(`the flags of ${name} come after its name`))
 }
 
-/** An alias is a former name, which the help leaves out. */
 function subcommandTerm(command: Command): string {
-  return new Help()
-    .subcommandTerm(command)
-    .replace(/^([\w-]+)\|\S+/, '$1')
-    .replace(' [options]', '')
+  return new Help().subcommandTerm(command).replace(' [options]', '')
 }
 
 /** Commander lists these in the help, and picks its suggestion for a typo from them. */

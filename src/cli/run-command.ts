@@ -72,7 +72,7 @@ function subcommandLine(text: string, command: Command): string {
 }
 
 function isNamedIn({ args: [word = ''] }: Command, command: Command): boolean {
-  return [command.name(), ...command.aliases()].includes(word)
+  return command.name() === word
 }
 
 /** `addCommand` does not pass the parent's settings on. */

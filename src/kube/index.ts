@@ -3,8 +3,9 @@
  * `test/tidy` reads.
  *
  * - api/: the kinds, their types and their rules.
- * - pki/: the cluster's CAs, which sign certificates and never decide who gets one.
  * - client/: a client of any Kubernetes API, its caches, and the runner of controllers.
+ * - migrations/: what converts or finds the keys, objects and files of earlier releases.
+ * - pki/: the cluster's CAs, which sign certificates and never decide who gets one.
  * - health/: the checks of nodes, volumes and access.
  * - csi-protocol/: the calls of storage drivers.
  * - apiserver/: the API server.

@@ -29,7 +29,6 @@ have their own page.
 
 Two kinds of finding appear in \`status\` but not in \`why -A\`. A *precaution* points out a risk in a cluster that works
 now. A *total* counts problems that other findings describe individually.
-Only earlier releases report a *retired* code.
 
 If an object refers to another object that does not exist, [\`keelson why\`](../why.md) reports the missing object's
 kind followed by \`Missing\`, such as \`RoleMissing\`.

@@ -32,7 +32,7 @@ test('each finding code is listed once and used by a check', (t) => {
       return isCheck || SHARED_NAMES.includes(file) ? text : []
     })
   const unused = codes
-    .filter((code) => FINDING_CODES[code]?.mark !== 'retired' && !OF_KINDS.includes(code))
+    .filter((code) => !OF_KINDS.includes(code))
     .filter((code) => !checks.some((text) => text.includes(`'${code}'`)))
   t.strictSame(unused, [])
   t.end()

@@ -93,8 +93,7 @@ export interface CodeEntry {
   readonly advice: string
   /**
    * Marks a finding that is not a fault, so only `status` shows it. A `precaution` warns about the
-   * setup of a cluster that works. A `total` counts what other findings name. A `retired`
-   * code was released, and no check has it any more.
+   * setup of a cluster that works. A `total` counts what other findings name.
    */
-  readonly mark?: 'precaution' | 'total' | 'retired'
+  readonly mark?: 'precaution' | 'total'
 }

@@ -27,7 +27,6 @@ Wait two minutes for pods to read their new tokens. Then run: keelson certificat
 export function certificateCommand(): Command {
   const list = withClusterDir(new Command('list'))
     .description("list this machine's certificates, and when they expire")
-    .alias('check')
     .action((_: object, command: Command) => listCertificates(command.optsWithGlobals()))
   const revoke = withMachineTarget(new Command('revoke'), { writes: true })
     .description('revoke one certificate, or all certificates of a user')
@@ -109,8 +108,7 @@ async function rotateKeys(flags: CertificateRotateFlags & OutputFormatFlag): Pro
       `warning: the Secret ${name} is immutable, so delete and recreate it to get a new token`,
     )
   }
-  const afterFinish = `Earlier backups hold the old keys, so take a new backup.
-To roll a joined machine back to Keelson 0.2.0, its join command needs --ca-hash ${json.caHash}`
+  const afterFinish = 'Earlier backups hold the old keys, so take a new backup.'
   console.error(json.finished ? afterFinish : TO_RENEW)
   const done = json.finished ? 'the old keys no longer work' : 'the cluster uses the new keys'
   await show({ json, head: ['done'], rows: [[done]] }, flags.output)

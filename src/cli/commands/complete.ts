@@ -11,7 +11,7 @@ export function completeOwn(words: readonly string[]): readonly string[] | undef
   const before = words.slice(0, -1)
   let command = buildProgram()
   for (const word of before) {
-    const child = command.commands.find((each) => [each.name(), each.alias()].includes(word))
+    const child = command.commands.find((each) => each.name() === word)
     if (child?.name() === 'ctl' || (child === undefined && command.parent === null))
       return undefined
     command = child ?? command

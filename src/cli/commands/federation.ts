@@ -50,7 +50,6 @@ function leaveCommand(): Command {
     'remove',
     'remove a cluster from the hub, and delete the objects that the hub copied to it',
   )
-    .alias('leave')
     .argument('<name>', "the hub's name for the cluster", clusterName)
     .option('--keep-copies', 'keep the copied objects; this also works for an unreachable cluster')
     .option('--timeout <duration>', 'how long to wait for the hub (default: 30s)', duration)

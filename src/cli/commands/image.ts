@@ -34,12 +34,10 @@ export function imageCommand(): Command {
     .action((file: string, _flags: object, self: Command) => load(file, self.optsWithGlobals()))
   image
     .command('list')
-    .alias('ls')
     .description('list the images that were loaded, pushed or cached')
     .action((_flags: object, self: Command) => list(self.optsWithGlobals()))
   image
     .command('remove')
-    .alias('rm')
     .description('remove images and free their space; the nodes of keelson up keep their copies')
     .argument('<names...>', 'image names, such as nginx:1.27')
     .action((names: string[], _flags: object, self: Command) =>

@@ -30,7 +30,6 @@ export function tokenCommand(): Command {
     'remove',
     'remove tokens; machines that have already joined are not affected',
   )
-    .alias('delete')
     .argument('<id...>', 'a token, or its first six characters')
     .action(async (ids: readonly string[], _: object, command: Command) => {
       await deleteTokens(ids, command.optsWithGlobals())

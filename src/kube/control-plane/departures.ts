@@ -9,7 +9,7 @@ const RETRY_MS = 500
 
 /**
  * The name in Leases of a member's control plane. Its ending promises that all writes are fenced,
- * so that the Leases may be taken at any time. The names of Keelson 0.2.0 lack it.
+ * so that the Leases may be taken at any time.
  */
 export function fencedHolder(host: string, member: string): string {
   return `${host}_${member}_fenced`

@@ -1,6 +1,6 @@
 // The doors that a cluster leaves open by default, because released programs may use them.
 import { errorText } from '../../base/index.ts'
-import { ConfigMap, Namespace, Pod, type Node } from '../api/generated/core.ts'
+import { ConfigMap, Namespace, Pod } from '../api/generated/core.ts'
 import { ClusterRole, Role, RoleBinding, type PolicyRule } from '../api/generated/rbac.ts'
 import { INGRESS_SETTINGS, PROXY_LABEL } from '../api/objects/settings/ingress-proxy.ts'
 import {
@@ -8,8 +8,6 @@ import {
   ENFORCE_LABEL,
   POD_SECURITY_AT,
 } from '../api/objects/settings/pod-security.ts'
-import { isOfMember } from '../api/objects/credentials/machines.ts'
-import { splitKubeletVersion } from '../api/version.ts'
 import type { KubeClient } from '../client/kube-client.ts'
 import { verdictsOf } from './finding.ts'
 import type { HealthFinding } from '../../base/health/finding.ts'
@@ -34,7 +32,6 @@ const NAMES_MAX = 5
 export interface PodHostAccessInputs {
   /** The `level` of the ConfigMap at `POD_SECURITY_AT`. */
   readonly defaultLevel: string | undefined
-  readonly nodes: readonly Node[]
   readonly namespaces: readonly Namespace[]
   readonly bindings: readonly RoleBinding[]
   readonly roles: readonly Role[]
@@ -42,10 +39,7 @@ export interface PodHostAccessInputs {
 }
 
 /** The findings for a cluster whose members run pods. Never rejects. */
-export async function checkAccess(
-  client: KubeClient,
-  nodes: readonly Node[] = [],
-): Promise<HealthFinding[]> {
+export async function checkAccess(client: KubeClient): Promise<HealthFinding[]> {
   try {
     const proxyPods = { namespace: INGRESS_SETTINGS.namespace, labelSelector: PROXY_LABEL }
     const [level, namespaces, bindings, roles, clusterRoles, proxies, ingress] = await Promise.all([
@@ -59,7 +53,6 @@ export async function checkAccess(
     ])
     const ofPods = judgePodRights({
       defaultLevel: level?.data?.['level'],
-      nodes,
       namespaces: namespaces.items,
       bindings: bindings.items,
       roles: roles.items,
@@ -76,16 +69,8 @@ export function judgePodRights(rights: PodHostAccessInputs): HealthFinding {
   const { ok, hint, warning } = verdictsOf('access')
   const { defaultLevel, namespaces, bindings } = rights
   if (defaultLevelIn('default', defaultLevel) === 'baseline') {
-    const older = membersWithoutPodSecurity(rights.nodes).join(', ')
-    if (older === '')
-      return ok(
-        `Pod Security forbids privileged pods and host mounts, except in namespaces that allow them.`,
-      )
-    const message = `The API server of ${older} is too old to enforce the setting pod-security, so it admits any pod.`
-    return warning(
-      'PodSecurityIgnored',
-      message,
-      'upgrade each of those machines with keelson upgrade',
+    return ok(
+      `Pod Security forbids privileged pods and host mounts, except in namespaces that allow them.`,
     )
   }
   const shared = new Set(
@@ -104,15 +89,6 @@ export function judgePodRights(rights: PodHostAccessInputs): HealthFinding {
   const more = open.length > NAMES_MAX ? ` and ${open.length - NAMES_MAX} more` : ''
   const where = `${open.slice(0, NAMES_MAX).join(', ')}${more}`
   return warning('PodsReachHost', `Users that may create pods in ${where} can ${risk}.`, remedy)
-}
-
-/** The names of the members that run a Keelson before 0.5.0. */
-export function membersWithoutPodSecurity(nodes: readonly Node[]): readonly string[] {
-  const isOlder = ({ status }: Node): boolean =>
-    /^(0\.[0-4]\.|$)/.test(splitKubeletVersion(status.nodeInfo?.kubeletVersion ?? '').keelson)
-  return nodes
-    .filter((node) => isOfMember(node) && isOlder(node))
-    .map(({ metadata }) => metadata.name)
 }
 
 /** It is no warning, since the cluster's DNS tells a pod the names of Services too. */

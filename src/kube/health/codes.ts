@@ -196,11 +196,6 @@ export const CODES_BY_TOPIC = {
       advice: 'Run `keelson certificate rotate`.',
       mark: 'precaution',
     },
-    PodSecurityIgnored: {
-      meaning: 'A member runs a release before 0.5.0, whose API server ignores `pod-security`.',
-      advice: 'Upgrade that machine with `keelson upgrade`.',
-      mark: 'precaution',
-    },
     PodsReachHost: {
       meaning: "A user that may create pods can mount a member's disk and read the cluster's keys.",
       advice: 'Run `keelson settings set pod-security=baseline`.',

@@ -34,11 +34,6 @@ export const OBJECT_CODES = {
     advice:
       "Read the pod's Events, and correct the volume or setting that the node's message names.",
   },
-  ClaimFromEarlierInstall: {
-    meaning: 'A failing pod uses a claim that is older than its StatefulSet.',
-    advice: `Install with the settings and passwords that the old data expects, or start with a new claim.`,
-    mark: 'retired',
-  },
   ClaimInUse: {
     meaning: 'A claim cannot be deleted while a pod uses it.',
     advice: "Delete the pod, or remove the volume from the pod's workload.",
@@ -482,11 +477,6 @@ export const OBJECT_CODES = {
   SpreadUnsatisfiable: {
     meaning: "No node satisfies a pod's topology spread constraints.",
     advice: 'Add or label nodes, or set whenUnsatisfiable to ScheduleAnyway.',
-  },
-  StateInEmptyDir: {
-    meaning: 'A replacement pod fails because the previous pod kept its state in an emptyDir.',
-    advice: `Keep the directory on a PersistentVolumeClaim. Restore the lost files from a backup, or undo the first installation so that the program can install again.`,
-    mark: 'retired',
   },
   StatusFailed: {
     meaning: 'The status of an object reports a failure.',

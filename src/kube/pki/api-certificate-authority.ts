@@ -1,7 +1,7 @@
 import 'reflect-metadata'
-import { randomUUID, webcrypto } from 'node:crypto'
+import { webcrypto } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { readFile, rename } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
   AuthorityKeyIdentifierExtension,
@@ -16,8 +16,9 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509'
 import { errorText } from '../../base/index.ts'
-import { createFile, makeFolder, syncFolder, textOrEmpty } from '../../os/index.ts'
+import { createFile, makeFolder, textOrEmpty } from '../../os/index.ts'
 import type { CertificateToIssue } from '../api/objects/credentials/signing-requests.ts'
+import { lacksStrictExtensions, replaceIfWritable } from '../migrations/first-ca.ts'
 import {
   algorithm,
   alternativeName,
@@ -281,30 +282,6 @@ async function selfSign(name: string, keys: webcrypto.CryptoKeyPair): Promise<X5
     },
     webcrypto,
   )
-}
-
-/**
- * Whether this is a CA certificate from Keelson 0.1.0, which had no key identifier and no key
- * usage. Its replacement has the same name and key, so certificates verify against both, and old
- * kubeconfigs keep working. A CA that the operator supplied is never replaced.
- */
-function lacksStrictExtensions(certificate: X509Certificate, name: string): boolean {
-  const isOurs = certificate.subject === `CN=${name}` && certificate.issuer === certificate.subject
-  return isOurs && certificate.getExtension(SubjectKeyIdentifierExtension) === null
-}
-
-/** In a read-only directory, such as a mounted secret, the new certificate stays in memory. */
-async function replaceIfWritable(file: string, bytes: Uint8Array): Promise<void> {
-  // Members that share the directory do this at the same time, so each needs its own name.
-  const temporary = `${file}.${randomUUID()}`
-  try {
-    await createFile(temporary, bytes)
-  } catch (error) {
-    if (['EROFS', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return
-    throw error
-  }
-  await rename(temporary, file)
-  await syncFolder(dirname(file))
 }
 
 function pemBytes(certificate: X509Certificate): Uint8Array {

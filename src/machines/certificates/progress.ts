@@ -49,11 +49,6 @@ function obstacleOf(
   if (!ofVoter && (node === undefined || !isReady(node))) {
     return 'it is not ready; start it, or run keelson machine remove'
   }
-  if (!report) {
-    return (
-      'it runs an older release, or was not started by keelson join; upgrade it, ' +
-      'or skip it with --without'
-    )
-  }
-  return order && (report.problem ?? 'it has not answered; it may be down, or run an older release')
+  if (!report) return 'it was not started by keelson join; skip it with --without'
+  return order && (report.problem ?? 'it has not answered; it may be down')
 }

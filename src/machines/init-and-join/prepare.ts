@@ -209,7 +209,7 @@ function warnOfOverruled({ flags, settings }: MachineRecord): void {
   }
 }
 
-/** Before 0.4.0, a key that was taken out of the config file could bring its default back. */
+/** A key that is taken out of the config file does not bring its default back. */
 function warnOfDropped(before: MachineRecord, { settings }: MachineRecord): void {
   for (const name of Object.keys(before.settings.asked ?? {})) {
     const text = inForce(settings)[name]

@@ -40,7 +40,7 @@ export const FILES = {
   ...MEMBER_FILES,
 } as const
 
-/** A member in its file, which keeps the form that all releases read, for a rollback. */
+/** A member in its file. */
 type StoredMachineMember = Omit<MachineMemberRecord, 'given'> & {
   readonly serverFlags: readonly string[]
 }
@@ -52,7 +52,7 @@ export interface MachineNodeRecord extends Pick<
 > {
   readonly name: string
   readonly foundIp?: string | undefined
-  /** Missing before 0.4.0, and after a rollback. */
+  /** Missing in a file from before 0.4.0. */
   readonly settings?: CachedClusterSettings
 }
 

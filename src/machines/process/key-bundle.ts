@@ -12,7 +12,7 @@ import type { MachineMemberRecord } from '../layout/machine.ts'
 
 /** What a new member gets from the member that made its token. */
 export interface MemberKeyBundle extends Pick<MachineMemberRecord, 'ip' | 'apiAddress'> {
-  /** The member's settings, in the form that all releases read. */
+  /** The member's settings, as flags. */
   readonly serverFlags: readonly string[]
   /** The content of the keys directory in base64, by relative path. */
   readonly files: Readonly<Record<string, string>>

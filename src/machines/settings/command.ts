@@ -5,9 +5,7 @@ import { ConfigMap, Node } from '../../kube/api/generated/core.ts'
 import { isReady } from '../../kube/api/objects/pods.ts'
 import { settingsReportOf } from '../../kube/api/objects/reports/settings.ts'
 import { SETTINGS } from '../../kube/api/objects/revocations.ts'
-import { splitKubeletVersion } from '../../kube/api/version.ts'
 import type { KubeClient } from '../../kube/client/kube-client.ts'
-import { membersWithoutPodSecurity } from '../../kube/health/access.ts'
 import { realClock } from '../../os/index.ts'
 import { locationOf } from '../../store/backup/jobs/backup-plan.ts'
 import { askServer } from '../backups/service-check.ts'
@@ -145,7 +143,6 @@ export async function changeSettings(
   await untilFlagsAreStored(dir)
   const own = await openMember(dir)
   if (changes['pod-network'] === 'wireguard') await assertWireguard(own)
-  if (changes['pod-security'] === 'baseline') await assertPodSecurity(own)
   const current = newest(
     own.known,
     settingsIn(await own.client.get(ConfigMap, SETTINGS), own.ca),
@@ -188,12 +185,6 @@ async function assertWireguard({ client }: SettingsCommandContext): Promise<void
   throw new UsageError(
     `WireGuard is missing on ${names}; install wireguard-tools, and restart Keelson`,
   )
-}
-
-/** An older member would count as following, and its API server would admit any pod. */
-async function assertPodSecurity({ client }: SettingsCommandContext): Promise<void> {
-  const older = membersWithoutPodSecurity((await client.list(Node)).items).join(', ')
-  if (older !== '') throw new UsageError(`pod-security needs Keelson 0.5.0; first upgrade ${older}`)
 }
 
 function assertKnown(name: string): void {
@@ -267,11 +258,7 @@ async function laggards(
 }
 
 function reasonOf(node: Node, isMachine: boolean): string {
-  const { keelson } = splitKubeletVersion(node.status?.nodeInfo?.kubeletVersion ?? '')
-  if (!isMachine || keelson === '')
-    return (
-      "it does not apply the cluster's settings, " +
-      'which needs keelson init or join of version 0.4.0 or later'
-    )
+  if (!isMachine)
+    return "it does not apply the cluster's settings, which needs keelson init or join"
   return isReady(node) ? NO_ANSWER : 'it is not ready, and will apply the settings when it is back'
 }

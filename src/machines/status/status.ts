@@ -176,10 +176,7 @@ async function checkNodes(
     const { findings, survives } = await checkSurvival(client, members, silent)
     const ofAccess =
       cluster.kind === 'member'
-        ? [
-            ...(await checkAccess(client, objects.nodes)),
-            ...(await checkServingCertificates(client)),
-          ]
+        ? [...(await checkAccess(client)), ...(await checkServingCertificates(client))]
         : []
     return { findings: [...ofNodes, ...findings, ...ofAccess], nodes, survives }
   } catch (error) {

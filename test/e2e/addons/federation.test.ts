@@ -222,7 +222,7 @@ void test(
     await kubectl(t, us2, '-n site wait --for=jsonpath={.spec.replicas}=3 deployment/web')
     await runs('6 3 3')
 
-    const left = await done(federation('leave us-2 --output json'))
+    const left = await done(federation('remove us-2 --output json'))
     t.same(JSON.parse(left), { name: 'us-2', keptCopies: false, revoked: true })
     await runs('8 4 0')
     await until("the hub's account and token are gone", async () => {

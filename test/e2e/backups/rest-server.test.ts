@@ -95,7 +95,7 @@ void test(
     await restic(repository, ['init'])
     const lent = await lend('append')
     await restic({ ...lent, cacheDir: join(cwd, 'cache') }, ['backup', '--force', 'data'], { cwd })
-    // An agent of 0.4 has no cache, and lets restic look for a parent snapshot.
+    // Without a cache or --force, restic looks for a parent snapshot.
     t.match(await restic(lent, ['backup', '--json', 'data'], { cwd }), '"data_blobs":0')
     const dump = ['dump', '--no-lock', 'latest', '/data/table']
     await t.rejects(restic(lent, dump), /no snapshot found/)

@@ -16,22 +16,25 @@ import { keelson } from '../../harness/run-keelson.ts'
 void test('keelson image loads, lists and removes images', async (t) => {
   const cwd = temporaryDir(t)
   const image = (...args: string[]) => keelson(t, ['image', ...args], { cwd })
-  t.strictSame(await image('ls'), { code: 0, out: '', err: 'there are no images in data\n' })
+  t.strictSame(await image('list'), { code: 0, out: '', err: 'there are no images in data\n' })
   t.notOk(existsSync(join(cwd, 'data')))
   const { file, digest } = await archiveOf(t, 'nginx:1.27')
   t.equal((await image('load', file)).out, `loaded docker.io/library/nginx:1.27 (${digest})\n`)
   const args = [MAIN, 'image', 'load', '-', '--name', 'a.io/web']
   t.equal(spawnSync(process.execPath, args, { cwd, input: gzipSync(readFileSync(file)) }).status, 0)
-  t.match(JSON.parse((await image('ls', '-w', 'json')).out), {
+  t.match(JSON.parse((await image('list', '-w', 'json')).out), {
     images: [
       { name: 'a.io/web:latest', digest, size: Number, source: 'loaded' },
       { name: 'docker.io/library/nginx:1.27' },
     ],
   })
-  t.match(await image('rm', 'nginx'), { code: 1, err: /no image docker.io\/library\/nginx:latest/ })
+  t.match(await image('remove', 'nginx'), {
+    code: 1,
+    err: /no image docker.io\/library\/nginx:latest/,
+  })
   t.match(await image('load', 'absent'), { code: 1, err: /absent does not exist/ })
   t.match(await image('load', file, '--name', 'Web'), { code: 2, err: /lowercase/ })
-  t.match(await image('rm', 'nginx:1.27', 'a.io/web'), { code: 0, out: /freed [1-9]/ })
+  t.match(await image('remove', 'nginx:1.27', 'a.io/web'), { code: 0, out: /freed [1-9]/ })
 })
 
 void test('keelson image load names an archive for another platform', async (t) => {
@@ -43,7 +46,7 @@ void test('keelson image load names an archive for another platform', async (t) 
 
   await writePublishedArchive(file, { ...spec, arch: 's390x' })
   t.match(await image('load', file), { code: 1, err: new RegExp(advice) })
-  t.equal((await image('ls')).out, '', 'nothing is loaded')
+  t.equal((await image('list')).out, '', 'nothing is loaded')
 
   // Without an index the platform may only be mislabelled.
   await writeImageArchive(file, { ...spec, arch: 's390x' })

@@ -83,9 +83,9 @@ await test('a join token enrols nodes with unused names until it is deleted', as
   )
   await t.rejects(enrol(newcomer('twin'), invitation), /the name twin is taken/)
 
-  t.equal(await keelson('token', 'delete', token), `deleted the token ${id}\n`)
+  t.equal(await keelson('token', 'remove', token), `deleted the token ${id}\n`)
   await t.rejects(enrol(newcomer('late'), invitation), /has expired, was deleted, or is mistyped/)
-  t.match(await keelson('token', 'delete', id), /^1 Using .*\n.*there is no token/)
+  t.match(await keelson('token', 'remove', id), /^1 Using .*\n.*there is no token/)
 })
 
 await test("only a control-plane token and its certificate key fetch the cluster's keys", async (t) => {

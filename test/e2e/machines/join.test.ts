@@ -253,7 +253,7 @@ void test(
     t.match(await doctor(second), new RegExp(`^warning +machines +The agent at ${first.ip}:`, 'm'))
 
     // The same line works after a reboot, although its server and its token are gone.
-    await output(second, 'token', 'delete', asNode[3] ?? '')
+    await output(second, 'token', 'remove', asNode[3] ?? '')
     await worker.restart()
     keelson(worker, asNode)
     t.equal(await logOfNewPod(access, 'after-the-reboot'), 'after-the-reboot\n')

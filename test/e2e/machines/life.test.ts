@@ -89,7 +89,7 @@ void test(
 
     await t.test("pods run in the machine's own containerd, with a default volume", async (t) => {
       t.match(await loadImage(first), `loaded ${IMAGE} (sha256:`)
-      t.match(await first.keelson('image', 'ls'), IMAGE)
+      t.match(await first.keelson('image', 'list'), IMAGE)
       await t.rejects(first.keelson('image', 'load', '/etc/hostname'), /not a tar file/)
       await kubectl('create namespace shop')
       await writeVolume(kubectl)

@@ -253,7 +253,7 @@ void test(
         }
         await until('the Node names the cause', isTold, PATIENCE_MS)
         rmSync(ctr)
-        const isCollected = async () => !(await host.keelson('image', 'ls')).includes('/far/')
+        const isCollected = async () => !(await host.keelson('image', 'list')).includes('/far/')
         await until('the pulled image is removed', isCollected, PATIENCE_MS)
         await host.kubectl(`wait node/first --for=condition=Ready --timeout=${PATIENCE_MS}ms`)
         await startPod(host, 'loaded', 'loaded.test/app:1')

@@ -156,7 +156,7 @@ if (isInOwnNetwork(import.meta.url, ['--map-root-user'], ['nft', 'ip'])) {
 
   void test(`nft accepts random NetworkPolicy rules, and sets larger than its buffer (seed ${seed})`, async (t) => {
     const random = seededRandom(seed)
-    const tables = new NetworkPolicyTables(t.testdir())
+    const tables = new NetworkPolicyTables()
     const cluster = randomCluster(random)(1)
     for (let round = 0; round < 30; round++) {
       const node = randomCluster(random)(1)

@@ -107,7 +107,7 @@ void test(
     await box.finish('first', specOf('public', 'node-1'))
 
     await t.test('the cluster caches a public image, but not a private one', async (t) => {
-      const listing = await nodes.run('image ls', '-w', 'table')
+      const listing = await nodes.run('image list', '-w', 'table')
       t.match(listing, /192.0.2.3\/public\/app:1 .*cached/)
       t.notMatch(listing, 'private')
       t.same(proxy.asked, [], 'neither the cluster nor a host of no_proxy is reached by the proxy')
@@ -121,7 +121,7 @@ void test(
           await box.finish(`far-${kind}`, { ...specOf(kind, 'node-1', 'right'), containers })
           t.equal(await box.logs(`far-${kind}`), kind, `a ${kind} image comes through the proxy`)
         }
-        t.match(await nodes.run('image ls', '-w', 'table'), /far.test\/public\/app:1 .*cached/)
+        t.match(await nodes.run('image list', '-w', 'table'), /far.test\/public\/app:1 .*cached/)
         t.same([...new Set(proxy.asked)], [`CONNECT ${FAR}:443`])
       },
     )

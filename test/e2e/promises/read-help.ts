@@ -25,9 +25,6 @@ export function readHelp(main: string): Commands {
     const help = helpOf(main, command)
     const entries = entriesOf(help)
     commands[command] = entries.flatMap(flagsOf)
-    // A former name stands only in the usage line.
-    const alias = /^Usage: keelson [a-z -]+\|([a-z-]+)/.exec(help)?.[1]
-    if (alias !== undefined) pending.add([...wordsOf(command).slice(0, -1), alias].join(' '))
     for (const entry of entries) {
       const names = /^([a-z][a-z|-]*)(?: [[<]\S+)* {2}/.exec(entry)?.[1]?.split('|') ?? []
       // The word `ctl` is optional.

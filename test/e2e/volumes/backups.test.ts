@@ -233,11 +233,10 @@ void test(
 
     await mkdir(join(storage.volumes.dataDir('v'), 'stale'))
     const work = { id: '2', volume: 'v', snapshot: saved[0]?.id, capacityBytes: 1, repository }
-    const restore = (isMoved: boolean) => restoreVolume(host, { type: 'restore', ...work, isMoved })
-    t.match(await restore(false), { outcome: 'present' })
-    await t.rejects(restore(true), /has older files/, 'a move of 0.4 must not take them')
+    const restore = () => restoreVolume(host, { type: 'restore', ...work })
+    t.match(await restore(), { outcome: 'present' })
     await storage.volumes.remove('v')
-    t.match(await restore(true), { outcome: 'restored' })
+    t.match(await restore(), { outcome: 'restored' })
     t.same(await readdir(storage.volumes.dataDir('v')), ['folder'])
   },
 )

@@ -12,11 +12,9 @@ import {
   ENFORCE_LABEL,
   POD_SECURITY_AT,
 } from '../../../src/kube/api/objects/settings/pod-security.ts'
-import { kubeletVersion } from '../../../src/kube/api/version.ts'
 import type { KubeClient } from '../../../src/kube/client/kube-client.ts'
 import { checkAccess, judgeProxyMetrics } from '../../../src/kube/health/access.ts'
 import { runProgram } from '../../../src/os/index.ts'
-import { KEELSON_VERSION } from '../../../src/os/program/version.ts'
 import { temporaryDir } from '../../harness/processes.ts'
 import { promptly } from '../../harness/until.ts'
 import { startSecure } from '../control-plane/secure-control-plane.ts'
@@ -63,14 +61,6 @@ await test('keelson status warns if users can mount host paths, until pod-securi
   await admin.create(ConfigMap, { metadata: POD_SECURITY_AT, data: { level: 'baseline' } })
   await t.rejects(mountHost(ann, 'shop'), /violates PodSecurity "baseline:latest": hostPath/)
   t.match(await checkAccess(admin), [{ level: 'ok', code: 'Ok' }])
-  const member = (version: string) => {
-    const metadata = { name: 'm', labels: { 'node-role.kubernetes.io/control-plane': '' } }
-    return [
-      { metadata, status: { nodeInfo: { kubeletVersion: kubeletVersion(version) } } },
-    ] as never
-  }
-  t.match(await checkAccess(admin, member('0.4.0')), [{ code: 'PodSecurityIgnored' }])
-  t.match(await checkAccess(admin, member(KEELSON_VERSION)), [{ code: 'Ok' }])
   const own = { metadata: { labels: { [ENFORCE_LABEL]: 'privileged' } } }
   await t.rejects(ann.patch(Namespace, { name: 'shop' }, own), { code: 'Forbidden' })
   await t.rejects(ann.delete(ConfigMap, POD_SECURITY_AT), { code: 'Forbidden' })

@@ -59,7 +59,7 @@ export const VOLUME_MARKS = {
 /** The reason of the Events of a pod that the fence has killed, and of its claim. */
 export const FENCED = 'VolumeFenced'
 
-/** The value of a Node's mark `transfers` if its agent keeps placements on disk, as 0.4 did not. */
+/** The value of a Node's mark `transfers` if its agent keeps placements on disk. */
 export const RECORDS_PLACEMENTS = 'recorded'
 
 /** Asks for an epoch with the files that a node has staged. */

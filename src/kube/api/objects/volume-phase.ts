@@ -36,7 +36,7 @@ export function phaseOf(placement: VolumePlacement): ReplicatedVolumePhase {
     return { name: 'fenced', replica }
   }
   if (!isSettled(placement)) {
-    // An agent of Keelson 0.4 says it only by its problem, and so does a disk that cannot be read.
+    // A disk that cannot be read says it only by its problem.
     const isEmpty = own.has === undefined && own.problem !== undefined
     const isMissing = own.missing === undefined ? isEmpty : own.missing === epoch
     return { name: isMissing ? 'missing' : 'opening' }
@@ -69,7 +69,7 @@ export function hasJumped(then: number, now: number): boolean {
 
 /** The least revision of a restore since the spec was confirmed, if `revision` has jumped. */
 export function unrecordedRestore({ spec }: VolumePlacement, revision: number): number | undefined {
-  // Keelson 0.4 confirms no spec, so its control plane could not end a recovery either.
+  // A spec that Keelson 0.4 has stored has no revision until the placer adds one.
   if (spec.revision === undefined) return undefined
   const confirmed = Math.max(spec.revision, revisionOf(spec.epoch))
   return hasJumped(confirmed, revision) ? confirmed + RESTORE_BUMP : undefined

@@ -14,7 +14,7 @@ interface MachineToRevoke {
 /**
  * Revokes the certificates of a machine whose Node is deleted. Kubernetes leaves them valid, so the
  * machine could register again and read the Secrets of the pods that it then gets. The API server
- * does the same, but it may be of an older release, or be killed between its two writes.
+ * does the same, but it may be killed between its two writes.
  */
 export const deletedNodes: Controller = defineController<Node, MachineToRevoke>({
   name: 'deleted-node-revoker',

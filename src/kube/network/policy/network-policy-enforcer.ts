@@ -68,7 +68,7 @@ export class NetworkPolicyEnforcer {
     this.#options = options
     this.#policies = deps.informers.of(NetworkPolicy)
     this.#nodes = deps.informers.of(Node)
-    this.#tables = new NetworkPolicyTables(options.stateDir)
+    this.#tables = new NetworkPolicyTables()
     this.#requestSync = deps.host.syncOnDemand('the rules for network policies', () => this.#sync())
     this.#copy = new FlushProofPolicyTables(options.stateDir, this.#requestSync)
     deps.signal.addEventListener('abort', () => void this.#copy.drop(), { once: true })

@@ -1,5 +1,3 @@
-import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { applySteps, listTables, NFT, transact } from '../nft.ts'
 import { filterHooks, filterSteps } from './filter-table.ts'
 import { guardHooks, guardSteps } from './guard-table.ts'
@@ -10,15 +8,9 @@ const OWN = new RegExp(`^\\w+ ${NAME}-\\d+$`)
 
 /** The kernel's tables for network policies and the guard. They stay when the agent ends. */
 export class NetworkPolicyTables {
-  /** After a rollback, an older agent looks for tables only if this file exists. */
-  readonly #mark: string
   /** With their families. Undefined while unknown: after a restart, and after a failure. */
   #present: readonly string[] | undefined
   #applied: string | undefined
-
-  constructor(stateDir: string) {
-    this.#mark = join(stateDir, 'network-policies')
-  }
 
   /** The tables that are known to be in force. */
   get names(): readonly string[] {
@@ -39,7 +31,6 @@ export class NetworkPolicyTables {
   async replace(stacks: readonly NodeNetworkPolicyRules[]): Promise<readonly string[]> {
     const text = policySteps(NAME, stacks).join('\n')
     if (text === this.#applied) return []
-    await writeFile(this.#mark, '')
     const old = await this.#takePresent()
     let number = 1
     while (old.some((table) => table.endsWith(`-${number}`))) number++

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { existsSync, mkdirSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -7,6 +7,7 @@ import { errorText, KeyedLock } from '../../../base/index.ts'
 import type { Container, NFSVolumeSource, Pod, Volume } from '../../api/generated/core.ts'
 import { allocatableOf } from '../../api/objects/requests.ts'
 import { claimNameOf } from '../../api/objects/volumes.ts'
+import { formerEmptyDir } from '../../migrations/empty-dir.ts'
 import type { Device, Mount } from '../cri/generated/messages.ts'
 import type { PodCsiVolumeUse, CsiVolumeSetup } from '../csi/model.ts'
 import { StartError } from '../runtime/start-error.ts'
@@ -170,8 +171,8 @@ export class PodVolumeSet {
     const { name, emptyDir, hostPath, nfs, ephemeral, persistentVolumeClaim } = volume
     const own = join(this.#dirs.disk, 'volumes', name)
     if (emptyDir) {
-      // Keelson 0.2.0 kept it at `own`. There it stays, so that a rollback finds it too.
-      const path = existsSync(own) ? own : volumePath(this.#dirs.disk, 'emptyDir', name)
+      const { disk } = this.#dirs
+      const path = formerEmptyDir(disk, name) ?? volumePath(disk, 'emptyDir', name)
       await setUpEmptyDir(path, emptyDir, pod, allocatableOf(node()))
       await this.#show(path, 'emptyDir', name)
       return { path, isRelabelled: true }

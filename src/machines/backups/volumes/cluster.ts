@@ -87,12 +87,11 @@ export async function askAgent(
           body,
         )) as orders.VolumeBackupJobResponse
         if (results !== undefined) return withFault(results, loan.fault())
-        if (loan.isUnreached()) return unreached(node, work, loan.fault())
         if (loan.fault() !== toldFault) tell(`warning: ${node} is retrying: ${loan.fault()}`)
         toldFault = loan.fault()
         answeredAt = realClock.now()
       } catch (cause) {
-        const isFinal = hasStatus(cause, 403, 404, 405)
+        const isFinal = hasStatus(cause, 403, 404)
         if (isFinal || realClock.now() - answeredAt > PATIENCE_MS) {
           return unreached(node, work, cause)
         }
@@ -120,8 +119,7 @@ function unreached(
   work: orders.VolumeBackupWork,
   cause: unknown,
 ): readonly orders.VolumeBackupJobResult[] {
-  const why = hasStatus(cause, 405) ? 'its agent is too old, so upgrade it' : errorText(cause)
-  const error = `cannot reach the agent of the node ${node}: ${why}`
+  const error = `cannot reach the agent of the node ${node}: ${errorText(cause)}`
   const volumes = work.type === 'save' ? work.volumes : [work.volume]
   return volumes.map((volume) => ({ volume, outcome: 'failed', error }))
 }

@@ -11,7 +11,8 @@ import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
 import { readLedger } from '../../../store/backup/verify/ledger-file.ts'
 import { placeOf } from '../repository/repository-files.ts'
 import { nextSaved, type ResticRepositoryContents } from '../repository/retention.ts'
-import { factsOfVolume, inferDescent } from './claims.ts'
+import { inferDescent } from '../../../kube/migrations/restored-claim.ts'
+import { factsOfVolume } from './claims.ts'
 import {
   localVolumeOf,
   localVolumes,

@@ -143,10 +143,8 @@ async function tryOn(
   if (stage.nodePortRefusal !== undefined) {
     const reason = `the cluster has refused a node port: ${stage.nodePortRefusal}`
     findings.push(skippedCheck('nodeport', reason))
-  } else if (await canAllFetchPorts(access, pods)) {
-    await run(checks.nodePort)
   } else {
-    findings.push(skippedCheck('nodeport', 'that check needs Keelson 0.6 on each tested node'))
+    await run(checks.nodePort)
   }
   await stage.isolate()
   await run(checks.policy)
@@ -212,16 +210,6 @@ function checksOf(stage: SelfTestNamespace, access: ApiServerConnectionConfig) {
       answer: () => 'no connection',
     },
   } satisfies Record<string, SelfTestCheck>
-}
-
-/** The pause program of earlier releases takes an unknown command for `resolve`. */
-async function canAllFetchPorts(
-  access: ApiServerConnectionConfig,
-  pods: readonly SelfTestPod[],
-): Promise<boolean> {
-  const command = ['/pause', 'fetch-port', '127.0.0.1', '1']
-  const answers = pods.map((pod) => execIn(access, pod, command).catch(errorText))
-  return !(await Promise.all(answers)).includes('127.0.0.1')
 }
 
 function skippedCheck(check: string, reason: string): HealthFinding {

@@ -4,7 +4,7 @@ import { sleep, unlessThrown } from '../../../base/index.ts'
 import { Node } from '../../../kube/api/generated/core.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
 import { realClock } from '../../../os/index.ts'
-import { NOT_CHECKED, type HealthFinding, notChecked } from '../../../base/health/finding.ts'
+import { type HealthFinding, notChecked } from '../../../base/health/finding.ts'
 
 /** The annotation of a Node that names the image which it has for these pods. */
 export const PROOF_IMAGE = 'keelson.io/pause-image'
@@ -48,8 +48,7 @@ export async function askMember(
   try {
     for (const began = realClock.now(); ; await sleep(realClock, POLL_MS)) {
       const request = requestOf(await client.get(Node, { name }))
-      if (request?.id === id && request.findings !== undefined)
-        return request.findings.map(withCode)
+      if (request?.id === id && request.findings !== undefined) return request.findings
       if (realClock.now() - began < PATIENCE_MS[request?.isTaken ? 'taken' : 'asked']) continue
       const reason =
         "no member answered this node's request for it; run keelson doctor --try on a member"
@@ -58,10 +57,4 @@ export async function askMember(
   } finally {
     await writeRequest(client, { name }, undefined).catch(() => undefined)
   }
-}
-
-/** A member of Keelson 0.4 gives none. */
-function withCode(finding: HealthFinding): HealthFinding {
-  const code = { ok: 'Ok', warning: NOT_CHECKED, failure: 'SelfTestFailed' }[finding.level]
-  return { ...finding, code: finding.code ?? code }
 }

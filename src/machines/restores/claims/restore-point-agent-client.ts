@@ -11,7 +11,7 @@ import type { JsonObject } from '../../../proto/index.ts'
 /** Why a node cannot be asked. Only a `lost` one may be taken for dead, if the user agrees. */
 export interface NodeAgentUnavailability {
   readonly node: string
-  readonly state: 'lost' | 'unreachable' | 'outdated'
+  readonly state: 'lost' | 'unreachable'
   readonly why: string
 }
 
@@ -69,16 +69,13 @@ export class RestorePointAgentClient {
         const text = "only a cluster's administrator may read or restore the files of volumes"
         throw new Error(`${text}: ${errorText(cause)}`, { cause })
       }
-      if (hasStatus(cause, 405)) {
-        return { node, state: 'outdated', why: 'its agent is too old, so upgrade it' }
-      }
       if (await this.isSuspected(node)) return { node, state: 'lost', why }
       return { node, state: 'unreachable', why: errorText(cause) }
     }
   }
 }
 
-/** Such as `cannot call the node a: its agent is too old, so upgrade it`. */
+/** Why a node cannot be asked, as a clause. */
 export function absenceText({ node, why }: NodeAgentUnavailability): string {
   return `cannot reach the agent of the node ${node}: ${why}`
 }

@@ -8,14 +8,13 @@ import {
   newestFirst,
   type VolumeFileSet,
 } from '../../../kube/api/backups/claim-data.ts'
-import { ConfigMap, Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
+import { Node } from '../../../kube/api/generated/core.ts'
 import { controllerOf } from '../../../kube/api/objects/owners.ts'
-import { isDeleting, keyOf } from '../../../kube/api/objects/resource.ts'
+import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { candidatesOf, VolumePlacement } from '../../../kube/api/objects/volume-placement.ts'
 import { compareVersions } from '../../../kube/api/objects/volume-version.ts'
 import type { InformerCacheReader } from '../../../kube/client/cache/view.ts'
-import { hasStatus, type KubeClient } from '../../../kube/client/kube-client.ts'
-import { storageBytes } from '../../../kube/csi-protocol/capabilities.ts'
+import { recoverMoving } from '../../../kube/migrations/interrupted-move.ts'
 import { backupsOfVolume } from '../../backups/repository/retention.ts'
 import { factsOfVolume } from '../../backups/volumes/claims.ts'
 import { absenceText } from '../claims/restore-point-agent-client.ts'
@@ -34,9 +33,6 @@ import type {
   VolumeJobReport,
   VolumeBackupContext,
 } from '../../backups/volumes/cluster.ts'
-
-/** Keelson 0.4 kept a PersistentVolume here between its deletion and its creation elsewhere. */
-const MOVING = { namespace: 'kube-system', name: 'keelson-moving-volume' }
 
 /** What to restore, and where. */
 export interface RestoreVolumesOptions {
@@ -133,11 +129,11 @@ async function restoreOne(
   view: InformerCacheReader,
   task: VolumeRestoreTask,
 ): Promise<VolumeBackupJobResult> {
-  const { volume, node, saved } = task
+  const { volume, node } = task
   const { object, handle } = volume
   const isMoved = node !== volume.node
   const absence = await session.agents.absenceOf(node)
-  if (absence !== undefined && (isMoved || absence.state !== 'outdated')) {
+  if (absence !== undefined) {
     const advice = isMoved ? '' : `; if it is off permanently, pass --move ${node}=NEW`
     throw new Error(absenceText(absence) + advice)
   }
@@ -145,16 +141,6 @@ async function restoreOne(
   if (survey.points.some(({ kind }) => kind === 'live'))
     return { volume: handle, outcome: 'present' }
   const holders = await nodesWithData(session.client, object)
-  if (absence !== undefined) {
-    // An agent of Keelson 0.4 can only make a volume that it lacks, whatever a replica has.
-    const isAlone = holders.includes(node) || holders.length === 0
-    if (!isAlone)
-      throw new Error(`${holders.join(', ')} has a replica, and Keelson ${absenceText(absence)}`)
-    if (saved !== undefined) checkIntact(session, task, backupPoint(saved, ''))
-    const capacityBytes = storageBytes(object.spec.capacity)
-    const work = { type: 'restore', volume: handle, snapshot: saved?.id, capacityBytes } as const
-    return session.download(node, { ...work, bytes: saved?.bytes })
-  }
   const unknown = survey.unasked.find(({ node: name, state }) => {
     return state !== 'lost' && (holders.includes(name) || name === volume.node)
   })
@@ -292,21 +278,4 @@ async function checkMove(
   if (!(await agents.isSuspected(from))) {
     throw new UsageError(`--move: the node ${from} still runs, and has newer data than any backup`)
   }
-}
-
-/** Makes the PersistentVolume that an interrupted `--move` of Keelson 0.4 has deleted. */
-async function recoverMoving(client: KubeClient): Promise<void> {
-  const text = (await client.get(ConfigMap, MOVING))?.data?.['volume']
-  if (text === undefined) return
-  const wanted = JSON.parse(text) as PersistentVolume
-  const at = { name: wanted.metadata.name }
-  const found = await client.get(PersistentVolume, at)
-  if (found !== undefined && isDeleting(found)) {
-    const changes = { metadata: { uid: found.metadata.uid, finalizers: null } }
-    await client.patch(PersistentVolume, at, changes).catch((error: unknown) => {
-      if (!hasStatus(error, 404)) throw error
-    })
-  }
-  if (found === undefined || isDeleting(found)) await client.create(PersistentVolume, wanted)
-  await client.delete(ConfigMap, MOVING)
 }

@@ -171,10 +171,10 @@ void test(
           await cutAndBoot()
           await interrupted
           await eventually('the agent has removed the image', async () => {
-            const isListed = (await host.keelson(['image', 'ls'])).includes(image)
+            const isListed = (await host.keelson(['image', 'list'])).includes(image)
             return !isListed && (await host.shell(`ls ${DISK}/keelson-pulls`)) === ''
           })
-          t.match(await host.keelson(['image', 'ls']), 'loaded.test/whole:1', 'other images stay')
+          t.match(await host.keelson(['image', 'list']), 'loaded.test/whole:1', 'other images stay')
           await host.keelson(load)
           await t.resolves(run(name, image))
           await remove(name)

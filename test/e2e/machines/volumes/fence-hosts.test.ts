@@ -37,10 +37,7 @@ mount --bind /run/volumes/btrfs_v/data /run/pods/1-2/volumes/csi/v/mount
 inPod 'while :; do sleep 1 & sleep 0.01; done' & pod=$!
 
 echo 1000000000000000 >$guards/btrfs_v
-sh -c 'while sleep 1; do :; done' $guards/btrfs_v & guard=$!
-echo $guard | tr -d '\\n' >$guards/btrfs_v.pid
 ./service start
-wait $guard; echo "the guard of 0.4.0 ends with $?"
 echo "the fence runs in $(sed -n 's/^0:://p' /proc/$(cat $guards/fence.pid)/cgroup)"
 
 ./service 1000
@@ -126,7 +123,6 @@ void test(
             'PID.scope',
           )
           t.strictSame(output.trim().split('\n'), [
-            'the guard of 0.4.0 ends with 137',
             `the fence runs in ${place}`,
             'the pod ends with 137',
             'with a lease it runs',

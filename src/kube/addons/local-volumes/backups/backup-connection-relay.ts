@@ -25,13 +25,14 @@ export class BackupConnectionRelay {
     this.#arrivals.emit('spare')
   }
 
-  /** Runs `work` with a repository that restic can open. Keelson 0.4 sends one without a token. */
+  /** Runs `work` with a repository that restic can open. */
   async during<Result>(
     job: string,
     repository: ResticRepositoryAccess,
     work: (repository: ResticRepositoryAccess) => Promise<Result>,
   ): Promise<Result> {
-    if (repository.token === undefined) return work(repository)
+    const { token } = repository
+    if (token === undefined) throw new Error('the job has no token for its repository')
     const ending = new AbortController()
     const sockets = new Set<Socket>()
     const server = createServer({ noDelay: true }, (local) => {
@@ -45,7 +46,7 @@ export class BackupConnectionRelay {
     await once(server.listen(0, '127.0.0.1'), 'listening')
     try {
       const { port } = server.address() as AddressInfo
-      return await work({ ...repository, via: restUrl(`127.0.0.1:${port}`, repository.token) })
+      return await work({ ...repository, via: restUrl(`127.0.0.1:${port}`, token) })
     } finally {
       ending.abort()
       server.close()

@@ -11,7 +11,7 @@ export interface ResticRepositoryAccess {
   readonly password: string
   /** The key that restic tries first. Each try takes half a second; a wrong one costs no more. */
   readonly keyId?: string | undefined
-  /** Only the caller of a job has it. A caller of Keelson 0.4 also sends it to nodes. */
+  /** Only the caller of a job has it. */
   readonly s3?: ResticS3Access | undefined
   /** Rejects if the S3 server does not answer. restic would wait for a quarter of an hour. */
   readonly probe?: ((signal?: AbortSignal) => Promise<void>) | undefined
@@ -63,8 +63,6 @@ export type VolumeBackupWork =
       readonly snapshot: string | undefined
       /** The size of the saved files without their holes, if the backup has recorded it. */
       readonly bytes?: number | undefined
-      /** The volume was last on another node, so a copy on this one is outdated. */
-      readonly isMoved?: boolean
       /** Stages the files beside the present ones, for the restore in place of this name. */
       readonly token?: string | undefined
       readonly version?: VolumeVersion | undefined

@@ -66,18 +66,15 @@ function nodesToRecall(
   placement: VolumePlacement,
   situation: VolumePlacementContext,
 ): readonly string[] {
-  const { holder, receiver } = placement.spec
-  const { nodes, chosen } = situation
+  const { holder } = placement.spec
+  const { chosen } = situation
   const recall = recallOf(placement, holder)
   const { has, version } = reportOf(placement, holder)
   // A user has restored the files onto a new disk.
   if (recall && !recall.assignment && has === 'files' && version === undefined) return []
   const awaited = silentOwnNodes(placement, situation)
   // If both are off and no other node has spoken, the files may be on a node that is still away.
-  // So the recovery stays open, unless the agents are of Keelson 0.4 and would never speak.
-  const wouldRecall = [holder, receiver].every((name) => nodes.get(name ?? '')?.canRecall !== false)
-  const isSilence =
-    !recall && !chosen && wouldRecall && trustedRecalls(placement, situation).length === 0
+  const isSilence = !recall && !chosen && trustedRecalls(placement, situation).length === 0
   return awaited.length === 0 && isSilence ? [holder] : awaited
 }
 
@@ -95,7 +92,7 @@ export function recalledSpec(
     ...spec,
     capacityBytes: Math.max(spec.capacityBytes, ...sizes),
     binding: spec.binding && { ...spec.binding, since: Math.max(spec.binding.since, ...starts) },
-    // An agent of Keelson 0.5 records no descent.
+    // A record that Keelson 0.5 wrote has no descent.
     descent: spec.descent ?? placement.spec.descent,
   }
 }

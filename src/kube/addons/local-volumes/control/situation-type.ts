@@ -35,10 +35,10 @@ export interface VolumePlacementContext {
 export interface VolumePlacementNodeFacts {
   /** Only of a node that is `off` has an operator promised that no pod runs there. */
   readonly state: 'ready' | 'notReady' | 'off'
-  /** Whether its agent keeps placements on disk. */
+  /** Whether it has an agent of Keelson, which keeps placements on disk. */
   readonly canRecall: boolean
   /** The last restore of the store after which it has reported its unlisted volumes. */
   readonly searchedAt: number
-  /** It has been ready for long in a recovery. If it has listed nothing, it is of Keelson 0.5. */
+  /** It has been ready for long in a recovery. If it has listed nothing, it is not waited for. */
   readonly isOverdue: boolean
 }

@@ -181,7 +181,6 @@ function restored(
   { restore }: VolumePlacementContext,
 ): VolumePlacementSpec {
   const { handle, descent } = placement.spec
-  // A command of Keelson 0.5 does not say where the files are from.
   const { ancestors = [], sources = [] } = parseDescent(restore?.descent) ?? {}
   const from = { ancestors, sources: sources.map((one) => ({ ...one, since: revisionOf(epoch) })) }
   return {

@@ -42,8 +42,8 @@ export function successionOf(
   const isReady = ({ node }: VolumeDataHolder): boolean => nodes.get(node)?.state === 'ready'
   // A replica that runs says how new its copy is, a few seconds after the primary has fallen
   // silent.
-  const hasSpoken = ({ node, version, time }: VolumeDataHolder): boolean =>
-    !nodes.get(node)?.canRecall || (version ?? time) !== undefined
+  const hasSpoken = ({ version, time }: VolumeDataHolder): boolean =>
+    (version ?? time) !== undefined
   const choice = all.find((one) => one.node === chosen && isReady(one))
   const isFenced = phase.name === 'fenced'
   // A deleted Node may still run. A user who chooses another says that it does not.

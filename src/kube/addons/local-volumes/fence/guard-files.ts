@@ -5,7 +5,7 @@ import { unlessThrown } from '../../../../base/index.ts'
 
 /**
  * In memory, so a boot ends all leases, and no full or hung disk stops the fence. Each name without
- * a dot is the handle of a volume, and its file has the deadline. Version 0.4.0 uses those too.
+ * a dot is the handle of a volume, and its file has the deadline.
  */
 export const GUARDS_DIR = '/run/keelson/guards'
 

@@ -49,7 +49,7 @@ export class ExternalProcessVolumeFence implements VolumeFence {
   }
 
   dismiss(): void {
-    for (const file of [this.#file, `${this.#file}.pid`]) rmSync(file, { force: true })
+    rmSync(this.#file, { force: true })
   }
 
   /** Throws if a container that starts now would be killed. */
@@ -65,10 +65,7 @@ export class ExternalProcessVolumeFence implements VolumeFence {
  */
 export function reviveFences(): void {
   if (guardedHandles().length === 0) return
-  unlessThrown(() => {
-    startFence()
-    endShellGuards()
-  })
+  unlessThrown(startFence)
 }
 
 /** Ends the fence and removes its files. No pod may run. */
@@ -104,15 +101,6 @@ function startFence(): void {
     child.kill('SIGKILL')
   }
   throw new Error(`cannot start the fence of the replicated volumes; see ${LOG_FILE}`)
-}
-
-/** Version 0.4.0 ran a shell for each volume, whose kills would be in no log. */
-function endShellGuards(): void {
-  for (const file of guardedHandles().map((handle) => join(GUARDS_DIR, handle))) {
-    const pid = Number(textOrEmpty(`${file}.pid`))
-    if (textOrEmpty(`/proc/${pid}/cmdline`).includes(file)) process.kill(pid, 'SIGKILL')
-    rmSync(`${file}.pid`, { force: true })
-  }
 }
 
 /** A child stays a zombie until its parent's event loop turns. */

@@ -37,13 +37,8 @@ export async function restoreVolume(
   order: RestoreVolumesJobRequest,
 ): Promise<VolumeBackupJobResult> {
   const { storage } = host
-  const { volume, snapshot, token, isMoved } = order
+  const { volume, snapshot, token } = order
   const isPresent = token === undefined && (await storage.volumes.get(volume)) !== undefined
-  // Keelson 0.4 would go on to point the PersistentVolume at these outdated files.
-  if (isPresent && isMoved)
-    throw new Error(
-      'the node has older files of this volume; run the restore with a newer version of keelson',
-    )
   if (isPresent) return { volume, outcome: 'present' }
   if (snapshot === undefined)
     throw new Error('the repository has no complete backup of this volume')
