@@ -97,7 +97,8 @@ export async function writeObjects(kubectl: Kubectl): Promise<Written> {
   const revision = await kubectl(
     'create configmap settings --from-literal=colour=green -o=jsonpath={.metadata.resourceVersion}',
   )
-  const token = await kubectl('create token robot')
+  // The token of a recording must last as long as its CA.
+  const token = await kubectl('create token robot --duration=87600h')
   return { token, uids: await uidsOf(kubectl), revision: Number(revision) }
 }
 

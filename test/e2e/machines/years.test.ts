@@ -1,10 +1,9 @@
 // What three machines go through in their years, by the commands of docs/cluster/machines.md: an
-// upgrade from 0.2.0 and back, a rotation of the keys, a power cut, a removal, the loss of all, and
-// a new address.
-import { readFileSync, writeFileSync } from 'node:fs'
+// upgrade from the last release and back, a rotation of the keys, a power cut, a removal, the loss
+// of all, and a new address.
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'tap'
-import { CNI_CONF_DIR } from '../../../src/local/up/lan/containerd-config.ts'
 import {
   checkObjects,
   checkToken,
@@ -14,22 +13,15 @@ import {
   writeImage,
   writeObjects,
 } from '../../harness/contents.ts'
-import { mainOf, needsRelease } from '../promises/releases.ts'
+import { LAST_RELEASE, mainOf, needsRelease } from '../promises/releases.ts'
 import { needsNodes } from '../../harness/nodes.ts'
-import { Program } from '../../harness/program.ts'
 import { temporaryDir } from '../../harness/processes.ts'
-import { until, eventually } from '../../harness/until.ts'
+import { eventually } from '../../harness/until.ts'
 import { asRemoved, checkRevocation, checkRotation, kubeconfigFor } from './certificates.ts'
 import { NODE_FLAGS, startHosts, type Host } from '../../harness/machines.ts'
 
 const WAIT = `--timeout=${PATIENCE_MS}ms`
 const DIR = '/var/lib/keelson/machine'
-const OLD_FLAGS = [
-  `--cni-conf-dir=${CNI_CONF_DIR}`,
-  '--eviction-hard=memory.available<10Mi',
-  '--image-gc-high-threshold=100',
-  '--no-cgroups',
-]
 const WEB = `
 apiVersion: apps/v1
 kind: DaemonSet
@@ -81,42 +73,32 @@ spec:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}`
 
-/** Runs the release in the foreground, with the host's containerd, which then gets the image. */
-async function startOld(host: Host, args: readonly string[]): Promise<() => Promise<void>> {
-  const { machine } = host
-  const line = [...machine.enter(), process.execPath, mainOf('0.2.0'), ...args, ...OLD_FLAGS]
-  const program = new Program(line[0] ?? '', line.slice(1), { cwd: '/' })
-  await program.says('objects are ready', PATIENCE_MS)
-  const config = readFileSync(join(machine.dir, 'containerd.toml'), 'utf8')
-  const [, snapshotter] = /^snapshotter = "(\w+)"/m.exec(config) ?? []
-  const image = await writeImage(machine.dir, 'plain')
-  await machine.run(['ctr', '-n=k8s.io', 'images', 'import', `--snapshotter=${snapshotter}`, image])
-  return async () => {
-    await host.shell("pkill -of '^[^ ]*node .* init |^keelson join'")
-    await until('the release has ended', () => program.ending !== undefined, PATIENCE_MS)
-  }
-}
-
 async function holderOf(address: string, hosts: readonly Host[]): Promise<Host[]> {
   const lists = await Promise.all(hosts.map((host) => host.shell('ip -4 -oneline address')))
   return hosts.filter((_, at) => lists[at]?.includes(` ${address}/32 `))
 }
 
-const skip = needsRelease('0.2.0').skip || (await needsNodes()).skip
+const skip = needsRelease(LAST_RELEASE).skip || (await needsNodes()).skip
 
 void test(
   'a three-machine cluster survives upgrade, key rotation, machine loss and restore',
   { skip },
   async (t) => {
-    const addHost = await startHosts(t, { sandboxImage: IMAGE })
+    const addHost = await startHosts(t)
     const [a, b, c] = [await addHost('a'), await addHost('b'), await addHost('c')]
     const desk = await addHost('desk')
     const onLan = (last: number): string => a.machine.ip.replace(/\d+$/, `${last}`)
     const [API, BALANCER] = [onLan(200), onLan(201)]
-    const oldToken = [process.execPath, mainOf('0.2.0'), 'token', 'create', '--control-plane']
-    const stops = [await startOld(a, ['init', '--server-flag=--addons=*'])]
-    const [, ...joinLine] = (await a.machine.run(oldToken)).trim().split(' ')
-    for (const host of [b, c]) stops.push(await startOld(host, joinLine))
+    const old = (host: Host, ...args: readonly string[]) =>
+      host.keelsonOf(mainOf(LAST_RELEASE), ...args)
+    const flagsOfAll = ['--install', `--api-address=${API}`, ...NODE_FLAGS]
+    await old(a, 'init', ...flagsOfAll)
+    for (const host of [b, c]) {
+      const [, ...line] = (await old(a, 'token', 'create', '--control-plane')).split(' ')
+      await old(host, ...line, ...flagsOfAll)
+    }
+    const image = await writeImage(temporaryDir(t))
+    for (const host of [a, b, c]) await old(host, 'image', 'load', image)
     let written = await writeObjects(a.kubectl)
     await a.kubectl('create -f -', WEB)
     await a.kubectl(`wait daemonset/web --for=jsonpath={.status.numberReady}=3 ${WAIT}`)
@@ -124,27 +106,19 @@ void test(
     const flags = [`--kubeconfig=${kubeconfig}`, '--request-timeout=3s']
     const impatient = kubectlWith(t, flags, desk.machine.enter())
     const kubectl = kubectlWith(t, flags.slice(0, 1), desk.machine.enter())
-    const joinAgain = joinLine.slice(0, 2).concat(joinLine.slice(4, 7))
 
-    await t.test('an upgrade from 0.2.0 and a rollback fail no request to a Service', async (t) => {
+    await t.test('an upgrade and a rollback fail no request to a Service', async (t) => {
       await a.kubectl('create -f -', LOAD)
       await eventually('the load runs', async () =>
         (await a.kubectl('logs load')).includes('served'),
       )
       const containers = 'get pods -o=jsonpath={..containerID}'
       const before = await a.kubectl(containers)
-      await stops[0]?.()
-      await a.keelson('init', ...OLD_FLAGS, '--install', `--api-address=${API}`)
-      await a.shell(`${a.bin}/systemctl stop`)
-      stops[0] = await startOld(a, ['init'])
+      await a.keelson('upgrade')
+      await old(a, 'upgrade')
       const byName = () => a.kubectl('exec load -- timeout 3 wget -qO- web')
       await eventually('a Service answers by name after the rollback', byName)
-      for (const [at, host] of [a, b, c].entries()) {
-        await stops[at]?.()
-        const line = host === a ? ['init'] : joinAgain
-        await host.keelson(...line, ...OLD_FLAGS, '--install', `--api-address=${API}`)
-        if (host === a) await t.rejects(a.keelson('certificate', 'rotate'), /b: it runs an older/)
-      }
+      for (const host of [a, c]) await host.keelson('upgrade')
       const upgraded = JSON.parse(await b.keelson('upgrade', '--output=json'))
       t.match(await b.keelson('snapshot', 'status', upgraded.backup), /^[0-9a-f]+, \d+, /)
       await a.copyOut(`${DIR}/admin.kubeconfig`, kubeconfig)

@@ -1,13 +1,9 @@
-// A data directory that a release's `keelson up` wrote opens whole with today's.
-import { copyFileSync, cpSync } from 'node:fs'
+// What a release's `keelson up` wrote opens whole with today's.
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test, type Test } from 'tap'
-import { runProgram } from '../../../src/os/index.ts'
-import { MAIN, startProgram, temporaryDir } from '../../harness/processes.ts'
-import type { Program } from '../../harness/program.ts'
-import { needsNodes } from '../../harness/nodes.ts'
+import { test } from 'tap'
+import { freePorts, runProgram } from '../../../src/os/index.ts'
 import {
-  awaitBackup,
   checkMove,
   checkObjects,
   checkRestore,
@@ -15,120 +11,40 @@ import {
   checkVolume,
   kubectlWith,
   writeImage,
-  writeObjects,
-  writeVolume,
-  type Kubectl,
 } from '../../harness/contents.ts'
-import { mainOf, needsRelease } from './releases.ts'
-import { recordOf } from '../../harness/up.ts'
+import { needsNodes } from '../../harness/nodes.ts'
+import { MAIN, temporaryDir } from '../../harness/processes.ts'
+import { startUp } from '../../harness/up.ts'
+import { SMALL_IMAGE, unpack } from './old-data.ts'
 
-interface Up {
-  readonly program: Program
-  /** What `--json` has printed. */
-  readonly record: { readonly members: readonly { readonly client: string }[] }
-  /** Runs an etcdctl command of the same release against the first member. */
-  readonly ctl: (...args: readonly string[]) => Promise<string>
-}
+const keelson = (...args: readonly string[]) => runProgram([process.execPath, MAIN, ...args])
 
-async function up(t: Test, main: string, dir: string, flags: readonly string[]): Promise<Up> {
-  const args = [main, 'up', '--json', `--data-dir=${dir}`, ...flags]
-  const program = startProgram(t, process.execPath, args)
-  const record = await recordOf(program)
-  const endpoints = `--endpoints=${record.members[0]?.client}`
-  const ctl: Up['ctl'] = (...words) => runProgram([process.execPath, main, ...words, endpoints])
-  return { program, record, ctl }
-}
+void test('a snapshot of 0.1.0 restores', async (t) => {
+  const { dir, facts } = await unpack(t, '0.1.0-snapshot')
+  await checkRestore(t, join(dir, 'backup.db'), facts)
+})
 
-/** Users keep copies of the kubeconfig, which a start may write anew. */
-function withCopiedKubeconfig(t: Test, dir: string): Kubectl {
-  const copy = join(temporaryDir(t), 'kubeconfig')
-  copyFileSync(join(dir, 'kubeconfig'), copy)
-  return kubectlWith(t, [`--kubeconfig=${copy}`])
-}
+void test('the backups of keelson up of 0.2.0 restore with their keys', async (t) => {
+  const { dir, facts } = await unpack(t, '0.2.0-up')
+  await checkToken(t, await checkRestore(t, join(dir, 'backups'), facts), facts)
+})
 
-/** The paths of all fields, with one item of each list. */
-function fieldsOf(value: unknown): readonly string[] {
-  if (Array.isArray(value)) return fieldsOf(value[0])
-  if (typeof value !== 'object' || value === null) return []
-  return Object.entries(value).flatMap(([name, inner]) => [
-    name,
-    ...fieldsOf(inner).map((path) => `${name}.${path}`),
-  ])
-}
+void test('keelson up keeps the image and volume of 0.2.0', await needsNodes(), async (t) => {
+  const { dir, facts } = await unpack(t, '0.2.0-up')
+  const data = join(dir, 'data')
+  const ports = [...(await freePorts(8))]
+  const cluster = readFileSync(join(data, 'cluster.json'), 'utf8')
+  const moved = cluster.replaceAll(/127\.0\.0\.1:\d+/g, () => `127.0.0.1:${ports.pop()}`)
+  writeFileSync(join(data, 'cluster.json'), moved)
+  await keelson('image', 'load', `--data-dir=${data}`, await writeImage(temporaryDir(t)))
 
-async function checkStore(t: Test, old: Up, today: Up): Promise<void> {
-  t.equal(await today.ctl('get', 'plain'), 'plain\nvalue\n')
-  const fields = fieldsOf(today.record)
-  const gone = fieldsOf(old.record).filter((field) => !fields.includes(field))
-  t.strictSame(gone, [], 'up --json has all its fields')
-}
-
-/** Has 0.1.0 write a directory and a snapshot. None of today's code runs here. */
-async function writeWithFirstRelease(t: Test) {
-  const dir = temporaryDir(t)
-  const backup = join(temporaryDir(t), 'backup.db')
-  const old = await up(t, mainOf('0.1.0'), dir, [])
-  try {
-    const kubectl = withCopiedKubeconfig(t, dir)
-    const written = await writeObjects(kubectl)
-    await old.ctl('put', 'plain', 'value')
-    await old.ctl('snapshot', 'save', backup)
-    return { dir, backup, old, kubectl, written }
-  } finally {
-    await old.program.end('SIGINT')
-  }
-}
-
-void test(
-  'keelson up opens a 0.1.0 data directory, and a 0.1.0 snapshot restores',
-  needsRelease('0.1.0'),
-  async (t) => {
-    // Its `up` ends if its first put fails, as after an election on a busy host.
-    const { dir, backup, old, kubectl, written } = await writeWithFirstRelease(t).catch((error) => {
-      t.comment(`RETRY: 0.1.0 has failed, and starts again in a new directory: ${error}`)
-      return writeWithFirstRelease(t)
-    })
-
-    const today = await up(t, MAIN, dir, ['--runtime=simulated'])
-    await checkStore(t, old, today)
-    await checkObjects(t, kubectl, written)
-    await checkToken(t, kubectl, written)
-    await today.program.end('SIGINT')
-    await checkRestore(t, backup, written)
-  },
-)
-
-const skip = needsRelease('0.2.0').skip || (await needsNodes()).skip
-
-void test(
-  'keelson up keeps the image and volume of 0.2.0, and its backups restore',
-  { skip },
-  async (t) => {
-    const dir = temporaryDir(t)
-    const backups = temporaryDir(t)
-    const scratch = temporaryDir(t)
-    const flags = ['--members=1', '--runtime=containerd', '--offline']
-    flags.push(`--backup-to=${backups}`, '--backup-schedule=5s', '--backup-keys')
-    const main = mainOf('0.2.0')
-    const old = await up(t, main, dir, flags)
-    const image = await writeImage(scratch)
-    await runProgram([process.execPath, main, 'image', 'load', `--data-dir=${dir}`, image])
-    const kubectl = withCopiedKubeconfig(t, dir)
-    const written = await writeObjects(kubectl)
-    await old.ctl('put', 'plain', 'value')
-    await writeVolume(kubectl)
-    await awaitBackup(backups, written)
-    await old.program.end('SIGINT')
-    const oldBackups = join(scratch, 'backups')
-    cpSync(backups, oldBackups, { recursive: true })
-
-    const today = await up(t, MAIN, dir, [...flags, '--nodes=2'])
-    await checkStore(t, old, today)
-    await checkObjects(t, kubectl, written)
-    await checkToken(t, kubectl, written)
-    await checkVolume(t, kubectl)
-    await checkMove(t, kubectl, join(dir, 'kubeconfig'))
-    await today.program.end('SIGINT')
-    await checkToken(t, await checkRestore(t, oldBackups, written), written)
-  },
-)
+  const flags = ['--members=1', '--runtime=containerd', '--nodes=2']
+  const { kubeconfig, endpoints } = await startUp(t, data, flags)
+  const kubectl = kubectlWith(t, [`--kubeconfig=${kubeconfig}`])
+  t.equal(await keelson('get', 'plain', `--endpoints=${endpoints[0]}`), 'plain\nvalue\n')
+  t.match(await keelson('image', 'list', `--data-dir=${data}`), SMALL_IMAGE)
+  await checkObjects(t, kubectl, facts)
+  await checkToken(t, kubectl, facts)
+  await checkVolume(t, kubectl)
+  await checkMove(t, kubectl, kubeconfig)
+})

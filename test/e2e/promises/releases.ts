@@ -3,14 +3,8 @@ import { join, resolve } from 'node:path'
 import type { Test } from 'tap'
 import { startProgram, temporaryDir } from '../../harness/processes.ts'
 
-/** The commit of each release that a test runs. `.ci/tools` has the same list. */
-const COMMITS = {
-  '0.1.0': '030991b',
-  '0.2.0': '0b232e7e',
-  '0.3.0': '6e506e56',
-  '0.5.0': 'e76d650e',
-  '0.6.0': '0fff30d4',
-}
+/** The commit of the one release that tests run. `.ci/tools` has it too. */
+const COMMITS = { '0.6.0': '0fff30d4' }
 
 export type Release = keyof typeof COMMITS
 

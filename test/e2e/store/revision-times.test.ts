@@ -11,7 +11,6 @@ import { startLoneMember } from '../../harness/store/lone-member.ts'
 import { until } from '../../harness/until.ts'
 import { bytes, present } from '../../harness/values.ts'
 import { ETCDUTL, NEEDS_ETCD, NEW_ETCD } from '../move/test-move.ts'
-import { mainOf, needsRelease } from '../promises/releases.ts'
 import { restoreFlags } from './store-story.ts'
 
 const STAMPS = method('keelson.past.Past', 'Stamps')
@@ -138,21 +137,5 @@ void test(
       if (kind !== 'keelson') continue
       t.strictSame(await timesOf(restored, revisions), await timesOf(client, revisions))
     }
-  },
-)
-
-void test(
-  'revisions that 0.5.0 wrote have no time, and later ones have',
-  needsRelease('0.5.0'),
-  async (t) => {
-    const dir = temporaryDir(t)
-    const address = await freeAddress()
-    const old = await startLoneMember(t, mainOf('0.5.0'), dir, address)
-    const early = await putMany(clientOf(t, old.url), 5)
-    await old.program.end('SIGTERM')
-    const client = clientOf(t, (await startLoneMember(t, 'keelson', dir, address)).url)
-    const late = await putMany(client, 5)
-    t.strictSame(await timesOf(client, early), [0, 0, 0, 0, 0])
-    t.notOk((await timesOf(client, late)).includes(0))
   },
 )

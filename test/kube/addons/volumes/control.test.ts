@@ -149,7 +149,11 @@ void test('a volume fails over only if that is safe and a pod can follow, or rep
       'its node selector',
     ],
     ['an old copy', [placement({ copiedAt: 1000 }, {}), down, pod()], /is from 1970.*taint it/],
-    ['an old copy of a node that is off', [placement({}, { time: 1000 }), off, pod()], '"holder":"b"'],
+    [
+      'an old copy of a node that is off',
+      [placement({}, { time: 1000 }), off, pod()],
+      '"holder":"b"',
+    ],
     [
       'no copy',
       [placement({}, { has: undefined, refusal: 'no btrfs' }), off],
