@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { isatty } from 'node:tty'
 import { tableLines } from '../base/terminal/table.ts'
-import { paint, type TextStyle } from '../base/terminal/paint.ts'
+import { paint, stdoutHasColors, type TextStyle } from '../base/terminal/paint.ts'
 
 /** The values of `--output`. */
 export const OUTPUT_FORMS = ['simple', 'table', 'json'] as const
@@ -23,8 +23,7 @@ export interface CommandResultView {
   readonly ifEmpty?: string
 }
 
-/** Scripts read a pipe, so it gets no colours whatever the variables say. */
-export const HAS_COLORS: boolean = isatty(1) && process.stdout.hasColors()
+export const HAS_COLORS: boolean = stdoutHasColors()
 
 /** The text in this colour or style, if stdout shows them. */
 export function styled(style: TextStyle, text: string): string {

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import type { Readable } from 'node:stream'
 import { isatty, type ReadStream } from 'node:tty'
 import { printable } from '../../base/index.ts'
+import { stdoutHasColors } from '../../base/terminal/paint.ts'
 
 /** A command's environment and standard streams: those of the process, or of `shell`. */
 export interface CtlIo {
@@ -34,7 +35,7 @@ export function processIo(): CtlIo {
   return {
     env: process.env,
     stdin: process.stdin,
-    colors: isatty(1) && process.env['NO_COLOR'] === undefined,
+    colors: stdoutHasColors(),
     stdoutIsTerminal: isatty(1),
     stderrIsTerminal: isatty(2),
     write: async (chunk) => {

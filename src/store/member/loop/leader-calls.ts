@@ -43,6 +43,7 @@ export class LeaderCalls {
   readonly #isLeading: () => boolean
   readonly #transport: PeerTransport
   readonly #replication: Replication
+  readonly #identityKeeper: MemberContext['identityKeeper']
   readonly #clock: Clock
   readonly #electionMs: number
   /** The last leadership proof: its term, and its start on the monotonic and wall clocks. */
@@ -55,6 +56,7 @@ export class LeaderCalls {
     this.#isLeading = isLeading
     this.#transport = context.transport
     this.#replication = replication
+    this.#identityKeeper = context.identityKeeper
     this.#clock = context.deps.clock
     this.#electionMs = context.options.electionMs
   }
@@ -70,9 +72,10 @@ export class LeaderCalls {
   /** Answers a peer that believes this member is the leader. */
   async answer(name: string, body: Uint8Array): Promise<Uint8Array> {
     const answer = this.#answers.get(name)
-    if (answer === undefined)
-      throw new KeelsonError('unknownCall', `there is no call named ${name}`)
-    return answer(body)
+    if (answer !== undefined) return answer(body)
+    // A store gets its identity once no member runs 0.6.0, which knows only the other code.
+    const code = this.#identityKeeper.identity === undefined ? 'notLeader' : 'unknownCall'
+    throw new KeelsonError(code, `there is no call named ${name}`)
   }
 
   /**

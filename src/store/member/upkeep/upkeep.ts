@@ -250,8 +250,9 @@ export class Upkeep implements MemberMaintenance {
     const { id: memberID } = this.#context.identity
     const { alarms, confState } = this.#machine
     if (confState.voters.some((id) => id !== memberID)) return this.#keeper.handleFault(error)
+    const advice = `${error.message}: run keelson snapshot save before the member stops`
+    if (this.#keeper.damage !== advice) this.#keeper.noteDamage(advice)
     if (alarms.active.some(({ alarm }) => alarm === AlarmType.CORRUPT)) return
-    this.#keeper.noteDamage(`${error.message}: run keelson snapshot save before the member stops`)
     const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT, memberID }
     await this.#member.propose({ alarm }, BACKGROUND_CALLER)
   }
