@@ -17,7 +17,7 @@
  * - find-cluster/: which cluster a command means, and the clients for it.
  * - status/: `keelson status`, and the list of machines.
  * - doctor/: whether a host can run a node, the self-test, and the bundle for a bug report.
- * - volumes/: lists and moves local volumes, and settles their failovers.
+ * - volume-commands/: lists and moves local volumes, and settles their failovers.
  * - backups/: `keelson backup`, and the backups of volumes.
  * - restores/: brings back claims, namespaces, volumes and whole clusters.
  * - like-k3s/: what becomes of k3s's settings.

@@ -12,9 +12,9 @@ import type { VolumeDataHolder } from '../../kube/api/objects/volume-placement.t
 import { newestOf } from '../../kube/api/objects/volume-version.ts'
 import { evictPod } from '../../kube/client/drain.ts'
 import { hasStatus, type KubeClient } from '../../kube/client/kube-client.ts'
-import { nodesWithData, readyCandidates } from '../volumes/copies.ts'
-import { askToMove, awaitMoves, obstacleTo, readVolumes } from '../volumes/move.ts'
-import type { VolumeMoveWaitOptions, VolumeMoveResult } from '../volumes/move.ts'
+import { nodesWithData, readyCandidates } from '../volume-commands/copies.ts'
+import { askToMove, awaitMoves, obstacleTo, readVolumes } from '../volume-commands/move.ts'
+import type { VolumeMoveWaitOptions, VolumeMoveResult } from '../volume-commands/move.ts'
 
 /** A volume moves, goes on from its copy, or is lost for a reason. */
 export interface VolumeRescueOutcome {

@@ -7,7 +7,7 @@ import {
   type Client,
   type ClientOptions,
 } from '../../../src/client/index.ts'
-import { compareKeys, KeyMigration, openSource } from '../../../src/store/move/migrate/index.ts'
+import { compareKeys, KeyMigration, openSource } from '../../../src/store/move/key-copy/index.ts'
 import { freePort, realClock, realRandom } from '../../../src/os/index.ts'
 import { method, type RangeRequest } from '../../../src/proto/index.ts'
 import { http2Engine } from '../../../src/rpc/http2/index.ts'

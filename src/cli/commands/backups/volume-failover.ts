@@ -11,7 +11,7 @@ type VolumeFailoverFlags = ClusterTargetFlags &
 const CLAIM = ['<claim>', 'the PersistentVolumeClaim, as NAME or NAMESPACE/NAME'] as const
 
 // Imported late, because every command loads this file.
-const load = () => import('../../../machines/volumes/failover.ts')
+const load = () => import('../../../machines/volume-commands/failover.ts')
 
 /** `keelson volume promote`. */
 export function promoteCommand(): Command {

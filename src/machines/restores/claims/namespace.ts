@@ -19,7 +19,7 @@ import { Namespace } from '../../../kube/api/generated/core.ts'
 import type { PersistentVolumeClaim } from '../../../kube/api/generated/core.ts'
 import { keyOf } from '../../../kube/api/objects/resource.ts'
 import { realClock } from '../../../os/index.ts'
-import { readVolumes } from '../../volumes/move.ts'
+import { readVolumes } from '../../volume-commands/move.ts'
 import { openInPlace, openNew, withFiles, type ClaimRestoreResult } from './perform.ts'
 import {
   isLasting,

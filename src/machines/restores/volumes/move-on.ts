@@ -3,7 +3,7 @@
 import { Node, PersistentVolume } from '../../../kube/api/generated/core.ts'
 import { LOCAL_DRIVER } from '../../../kube/api/objects/local-volumes.ts'
 import type { KubeClient } from '../../../kube/client/kube-client.ts'
-import { askToMove, awaitMoves } from '../../volumes/move.ts'
+import { askToMove, awaitMoves } from '../../volume-commands/move.ts'
 import {
   localVolumes,
   type VolumeJobReport,

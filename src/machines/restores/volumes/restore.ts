@@ -25,8 +25,8 @@ import { backupPoint, damageText, newerOf } from '../claims/points.ts'
 import { pointText, unlessDamaged, type RestorePoint } from '../claims/points.ts'
 import { sessionFor, type RestoreCommandDeps } from '../claims/session.ts'
 import { surveyVolume, type ClaimRestorePointList } from '../claims/survey.ts'
-import { nodesWithData } from '../../volumes/copies.ts'
-import { readVolumes } from '../../volumes/move.ts'
+import { nodesWithData } from '../../volume-commands/copies.ts'
+import { readVolumes } from '../../volume-commands/move.ts'
 import { localVolumes, report } from '../../backups/volumes/cluster.ts'
 import type {
   LocalVolume,

@@ -5,7 +5,7 @@ import {
   oversizedPut,
   putAlone,
   type MigrationKeyChange,
-} from '../../move/migrate/index.ts'
+} from '../../move/key-copy/index.ts'
 import { command } from '../command.ts'
 import { badArguments, CtlError, onlyArgument } from '../ctl-error.ts'
 import { bool, int, text, uint, type CtlFlagValues } from '../args/flags.ts'

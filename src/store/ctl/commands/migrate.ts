@@ -9,7 +9,7 @@ import {
   openSource,
   verifyCount,
   type MigrationSource,
-} from '../../move/migrate/index.ts'
+} from '../../move/key-copy/index.ts'
 import { command } from '../command.ts'
 import { openOther, OTHER_FLAGS } from '../other-cluster.ts'
 import { badArguments, CtlError, interrupted } from '../ctl-error.ts'

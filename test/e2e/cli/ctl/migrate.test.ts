@@ -9,7 +9,7 @@ import {
   copyUsers,
   KeyMigration,
   openSource,
-} from '../../../../src/store/move/migrate/index.ts'
+} from '../../../../src/store/move/key-copy/index.ts'
 import { method } from '../../../../src/proto/index.ts'
 import { RpcError, type RpcChannel } from '../../../../src/rpc/index.ts'
 import { http2Engine } from '../../../../src/rpc/http2/index.ts'

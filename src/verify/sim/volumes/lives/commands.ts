@@ -12,7 +12,7 @@ import type {
 } from '../../../../machines/restores/claims/session.ts'
 import { surveyClaim } from '../../../../machines/restores/claims/survey.ts'
 import { restoreListed } from '../../../../machines/restores/volumes/restore.ts'
-import { readVolumes } from '../../../../machines/volumes/move.ts'
+import { readVolumes } from '../../../../machines/volume-commands/move.ts'
 import { errorText, InvariantError, sleep } from '../../../../base/index.ts'
 import {
   PersistentVolume,

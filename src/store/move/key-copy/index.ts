@@ -1,5 +1,5 @@
 /**
- * migrate: copies the keys, leases, users and roles of a live etcd v3 cluster to another.
+ * key-copy: copies the keys, leases, users and roles of a live etcd v3 cluster to another.
  *
  * It copies all keys of one revision in order, then follows changes with a watch until the
  * cut-over. Its position is a key in the target that every write advances, so the migration or
