@@ -39,8 +39,7 @@ export interface ReplySink<Res> {
 export type RpcReply<Res> = Encodable<Res> | EncodedPieces<Res>
 
 /** A reply that is available now or later. */
-export type RpcHandlerResult<Res> =
-  RpcReply<Res> | Promise<RpcReply<Res>> | Later<RpcReply<Res>>
+export type RpcHandlerResult<Res> = RpcReply<Res> | Promise<RpcReply<Res>> | Later<RpcReply<Res>>
 
 /** One request, one reply. Throws {@link RpcError} for any other status than OK. */
 export type UnaryHandler<Req, Res> = (request: Req, call: RpcCallContext) => RpcHandlerResult<Res>

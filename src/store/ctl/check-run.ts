@@ -40,11 +40,7 @@ export async function runCheck(
   }
 }
 
-async function cleanUp(
-  ctl: CommandContext,
-  client: Client,
-  ways: CtlCheckOptions,
-): Promise<void> {
+async function cleanUp(ctl: CommandContext, client: Client, ways: CtlCheckOptions): Promise<void> {
   const { revision } = await client.delete(prefix(ways.prefix), { timeoutMs: CLEANUP_MS })
   if (ways.autoCompact) {
     await ctl.say(`Compacting with revision ${revision}`)

@@ -49,10 +49,7 @@ export async function withSnapshot(
  * Adds what a snapshot has beyond the store's revision. So the same code fills an empty store,
  * continues another leader's import, and bridges revisions that the source has compacted.
  */
-export async function importHistory(
-  snapshot: EtcdDatabase,
-  target: MoveTarget,
-): Promise<void> {
+export async function importHistory(snapshot: EtcdDatabase, target: MoveTarget): Promise<void> {
   const compacted = Math.max(snapshot.compactRevision(), 0)
   const writer = new HistoryWriter(target, compacted)
   const after = writer.revision

@@ -72,8 +72,7 @@ export class TestMemberListeners {
 
   /** Health, metrics and the JSON gateway. Few tests use them, and they would slow every start. */
   async #openSite(): Promise<HttpEndpoints> {
-    const { createMetrics, HttpEndpoints } =
-      await import('../../../store/server/http/index.ts')
+    const { createMetrics, HttpEndpoints } = await import('../../../store/server/http/index.ts')
     const { JsonGateway } = await import('../../../store/server/gateway/index.ts')
     const member = this.#member
     const gateway = new JsonGateway(this.#services, {

@@ -86,12 +86,7 @@ function writeString(out: OutputBuffer, text: string): void {
   out.latin1(text)
 }
 
-function writeInteger(
-  out: OutputBuffer,
-  pattern: number,
-  prefix: number,
-  value: number,
-): void {
+function writeInteger(out: OutputBuffer, pattern: number, prefix: number, value: number): void {
   const mask = (1 << prefix) - 1
   if (value < mask) return out.byte(pattern | value)
   out.byte(pattern | mask)

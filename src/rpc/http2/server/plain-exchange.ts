@@ -28,11 +28,7 @@ export function answerPlainly(
 
 const text = Buffer.from('this address serves gRPC: POST application/grpc\n')
 
-function refuse(
-  connection: FrameConnection<ServerCall>,
-  stream: ServerCall,
-  method: string,
-): void {
+function refuse(connection: FrameConnection<ServerCall>, stream: ServerCall, method: string): void {
   const { flow, writer } = connection
   const post = method === 'POST'
   const bodiless = method === 'HEAD'

@@ -9,14 +9,10 @@ export const hashKvCommand = command('hashkv', {
   flags: { rev: int('maximum revision to hash (default: latest revision)') },
   run: async ({ args, ctl, flags }) => {
     const path = onlyArgument(args, 'hashkv requires exactly one argument')
-    const { SnapshotFileReader, backupHash, EtcdDatabase } =
-      await import('../../snapshot/index.ts')
+    const { SnapshotFileReader, backupHash, EtcdDatabase } = await import('../../snapshot/index.ts')
     const file = await SnapshotFileReader.open(path)
     try {
-      const { hash, revision, compactRevision } = backupHash(
-        new EtcdDatabase(file),
-        flags.rev,
-      )
+      const { hash, revision, compactRevision } = backupHash(new EtcdDatabase(file), flags.rev)
       const row = [hash, revision, compactRevision].map(String)
       await ctl.show({
         simple: () => [row.join(', ')],

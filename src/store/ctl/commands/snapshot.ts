@@ -96,8 +96,7 @@ const statusCommand = command('status', {
 async function readStatus(
   path: string,
 ): Promise<EtcdSnapshotFileStatus & { readonly owner: BackupOwner | undefined }> {
-  const { SnapshotFileReader, backupStatus, EtcdDatabase } =
-    await import('../../snapshot/index.ts')
+  const { SnapshotFileReader, backupStatus, EtcdDatabase } = await import('../../snapshot/index.ts')
   const file = await SnapshotFileReader.open(path)
   try {
     const backup = new EtcdDatabase(file)
