@@ -26,7 +26,7 @@ test("bbolt reads the bolt writer's files, and the bolt reader reads bbolt's cha
   const program = join(folder, 'judge')
   const env = { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-mod=readonly' }
   const options = {
-    cwd: join('test', 'backup', 'bolt', 'go-judge'),
+    cwd: 'test/store/snapshot/bolt/go-judge',
     env,
     encoding: 'utf8',
   } as const
