@@ -138,7 +138,9 @@ void test('the commands list, read and take back the changes of keys', async (t)
     })
     for (const [keys, target] of advice) {
       const err = `keelson rewind ${target} --to ${revision}`
-      t.match(await ctl(`rewind ${keys} --to ${revision} --yes`), { code: 3, err }, keys)
+      // Only the whole program knows the kinds of Kubernetes.
+      const line = `rewind ${keys} --to ${revision} --yes --endpoints=${url}`
+      t.match(await keelson(t, line.split(' ')), { code: 3, err }, keys)
     }
     t.equal((await client.get('/r'))?.valueText, 'new')
   })
