@@ -18,6 +18,7 @@ void test('each exact spelling of a time is read, and any other gets its cause',
   for (const rest of [...spellings, 'T00:00:02,000000000+00:00', 'T00:00:02Z\r\n']) {
     t.strictSame(parseWhen(`1970-01-01${rest}`), { type: 'time', time: 2000 }, rest)
   }
+  t.strictSame(parseWhen('1970-01-01 00:01-05'), { type: 'time', time: 18_060_000 })
   const causes = {
     '2026-02-30T10:00:00Z': /no such month or day/,
     '2026-25-10T10:00:00Z': /no such month or day/,

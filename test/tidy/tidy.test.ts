@@ -298,6 +298,15 @@ test('files have kebab-case names, lines within 100 columns and no to-do markers
   t.end()
 })
 
+test("the source uses nothing that the release's Node from conda-forge lacks", (t) => {
+  const lacking = /\bTemporal\.|\bzlib\.crc32c\(/
+  t.strictSame(
+    sources.filter((file) => lacking.test(readFileSync(file, 'utf8'))),
+    [],
+  )
+  t.end()
+})
+
 test('a file that is mostly one exported class has the name of that class', (t) => {
   const misnamed = sources
     .filter((file) => !/\/(index|main)\.tsx?$/.test(file))

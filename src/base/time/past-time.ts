@@ -1,5 +1,6 @@
 import { parseDuration } from '../duration.ts'
-import { unlessThrown, UsageError } from '../error.ts'
+import { UsageError } from '../error.ts'
+import { parseTime } from './timestamp.ts'
 
 /** A point in the past, as a user names it. A `time` is in Unix milliseconds. */
 export type PastTimeSelector =
@@ -17,24 +18,35 @@ export function parseWhen(given: string, name = '--to'): PastTimeSelector {
   const inHours = text.replace(/^[\d.]+d/, (days) => `${Number(days.slice(0, -1)) * 24}h`)
   const milliseconds = parseDuration(inHours) ?? 0
   if (milliseconds > 0) return { type: 'ago', milliseconds }
-  // `date` and psql put a space before the zone, and may name it.
-  const stamp = text.replace(/ ?(UTC|GMT)$/i, 'Z').replace(/ (?=[+-][\d:]+$)/, '')
-  const instant = unlessThrown(() => Temporal.Instant.from(stamp))
-  if (instant !== undefined) {
-    return { type: 'time', time: Number(instant.epochNanoseconds / 1000n) / 1000 }
+  const stamp = strictSpelling(text)
+  const time = parseTime(stamp)
+  if (time !== undefined) {
+    return { type: 'time', time: (time.seconds * 1e6 + Math.floor(time.nanos / 1000)) / 1000 }
   }
   const forms = 'a duration (10m, 1d), a time (2026-01-02T15:04:05Z) or a revision'
   throw new UsageError(`${name} must be ${forms}, not "${text}"${mistakeIn(stamp)}`)
+}
+
+/** `date` and psql write spaces, and name or shorten the zone. People leave out the seconds. */
+function strictSpelling(text: string): string {
+  return text
+    .toUpperCase()
+    .replace(/^([\d-]{10})[ T](\d\d:\d\d)(:\d\d)?/, (_, day, time, seconds = ':00') => {
+      return `${day}T${time}${seconds}`
+    })
+    .replace(/ ?(UTC|GMT)$/, 'Z')
+    .replace(/(T[\d:.,]+) ?([+-]\d\d):?(\d\d)?$/, (_, time, hours, minutes = '00') => {
+      return `${time}${hours}:${minutes}`
+    })
 }
 
 function mistakeIn(stamp: string): string {
   if (/^\d\d?:\d\d/.test(stamp)) return '; add its date and its zone'
   const [, day] = /^(\d{4}-\d\d-\d\d)/.exec(stamp) ?? []
   if (day === undefined) return ''
-  if (!unlessThrown(() => Temporal.PlainDate.from(day))) return '; there is no such month or day'
+  if (!parseTime(`${day}T00:00:00Z`)) return '; there is no such month or day'
   if (stamp === day) return '; add its time of day and its zone'
   // An abbreviation such as CST names several zones.
-  const local = stamp.replace(/ ?[a-z]{2,5}$/i, '')
-  const isLocal = unlessThrown(() => Temporal.Instant.from(`${local}Z`))
+  const isLocal = parseTime(`${stamp.replace(/ ?[A-Z]{2,5}$/, '')}Z`)
   return isLocal ? '; add its zone, such as Z or +01:00' : '; there is no such time of day'
 }

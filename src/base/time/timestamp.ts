@@ -1,5 +1,3 @@
-import { unlessThrown } from '../error.ts'
-
 /** The spellings that Go reads, which have no leap second. */
 const TEXT =
   /^(\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d)(?:[.,](\d+))?(?:Z|([+-])([01]\d|2[0-4]):([0-5]\d|60))$/
@@ -17,12 +15,15 @@ export interface ParsedTime extends UnixTimestamp {
 
 /** Parses an RFC 3339 timestamp with any offset. Undefined if invalid. */
 export function parseTime(text: string): ParsedTime | undefined {
-  const [, local, fraction = '', sign, hours = 0, minutes = 0] = TEXT.exec(text) ?? []
-  const instant = local && unlessThrown(() => Temporal.Instant.from(`${local}Z`))
-  if (!instant) return undefined
+  const [, local = '', fraction = '', sign, hours = 0, minutes = 0] = TEXT.exec(text) ?? []
+  const milliseconds = Date.parse(`${local}Z`)
+  // `Date.parse` rolls 30 February over into March.
+  if (Number.isNaN(milliseconds) || !new Date(milliseconds).toISOString().startsWith(local)) {
+    return undefined
+  }
   const offsetMinutes = (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes))
   return {
-    seconds: instant.epochMilliseconds / 1000 - offsetMinutes * 60,
+    seconds: milliseconds / 1000 - offsetMinutes * 60,
     nanos: Number(fraction.padEnd(9, '0').slice(0, 9)),
     offsetMinutes,
   }

@@ -87,7 +87,7 @@ test(
 )
 
 test(
-  'the bundled Node is 24, trusts public CAs, and has no OPENSSLDIR in /tmp',
+  'the bundled Node is 26, trusts public CAs, and has no OPENSSLDIR in /tmp',
   { skip },
   async (t) => {
     const facts = 'process.version + " " + tls.getCACertificates().length'
