@@ -116,6 +116,7 @@ export async function runMemberSeed(
     load.neighbours &&
     (await world.settle(load.neighbours.contend(), QUIET_MS, 'the requests of the neighbours'))
   await world.settle(observer.hash(), QUIET_MS, "the members' hashes")
+  await replayed(world, cluster, load)
   const revision = await watched(world, cluster, load)
   const { compactedAt, compactions, events } = evidence.archive
   const members = await Promise.all(
@@ -194,6 +195,24 @@ async function recover(world: SimWorld, cluster: SimMemberCluster, load: MemberS
   const servedMs = world.clock.now() - healedAt
   await world.runUntil(() => agreed(cluster), QUIET_MS, 'all members to run at one revision')
   return { servedMs, agreedMs: world.clock.now() - healedAt }
+}
+
+/**
+ * A member that has just restarted is behind until it has applied its log, and alone it agrees with
+ * itself. If it stays behind an acknowledged write, the judges report that.
+ */
+async function replayed(
+  world: SimWorld,
+  cluster: SimMemberCluster,
+  load: MemberSimWorkload,
+): Promise<void> {
+  const seen = load.records
+    .filter(isOk)
+    .reduce((most, one) => Math.max(most, one.outcome.revision), 0)
+  const end = world.clock.now() + RECOVERY_MS
+  const isOver = (): boolean =>
+    (cluster.member('m1')?.store.revision ?? 0) >= seen || world.clock.now() >= end
+  if (!isOver()) await world.runUntil(isOver, QUIET_MS, 'the first member to apply its log')
 }
 
 /**
